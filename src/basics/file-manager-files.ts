@@ -3,7 +3,7 @@
  * NAME in `._NAME`, in archives and on disks that have no place for them.
  */
 export const isFileManagerFile = (name: string): boolean =>
-  /^(?:\._|(?:\.DS_Store|Thumbs\.db|desktop\.ini)$)/i.test(name);
+  name.startsWith('._') || ['.ds_store', 'thumbs.db', 'desktop.ini'].includes(name.toLowerCase());
 
 /**
  * Drops the files that Finder and Explorer leave. Keeps folders whatever their name, because a

@@ -34,7 +34,8 @@ export function getArgsWithKafkaToolName(
   argv0: string,
 ): readonly string[] {
   const names = [argv[1] ?? '', argv0].map(
-    (path) => /(?:^|[\\/])(kafka-[a-z-]+)(?:\.sh)?$/.exec(path)?.[1] ?? '',
+    (path) =>
+      (path.includes('kafka-') && /(?:^|[\\/])(kafka-[a-z-]+)(?:\.sh)?$/.exec(path)?.[1]) || '',
   );
   const name = names.find(
     (candidate) => candidate === 'kafka-storage' || KAFKA_TOOL_NAMES.includes(candidate),

@@ -110,9 +110,7 @@ function parseTypedValue(
       return value < min || value > max ? undefined : value;
     }
     case 'DOUBLE':
-      return DOUBLE_PATTERN.test(trimmedText)
-        ? Number(trimmedText.replace(/[fFdD]$/, ''))
-        : undefined;
+      return DOUBLE_PATTERN.test(trimmedText) ? Number.parseFloat(trimmedText) : undefined;
     case 'LIST':
       return splitCommaList(text);
     case 'STRING':

@@ -31,7 +31,8 @@ export interface ConnectionLimitSettings extends ListenerLimits {
 
 const LIMIT_CONFIG_PATTERN = /^(?:listener\.name\.([^.]+)\.)?max\.connection/;
 
-export const isConnectionLimitConfig = (name: string): boolean => LIMIT_CONFIG_PATTERN.test(name);
+export const isConnectionLimitConfig = (name: string): boolean =>
+  name.includes('max.connection') && LIMIT_CONFIG_PATTERN.test(name);
 
 const readListenerLimits = (configs: ConfigReader): ListenerLimits => ({
   maxConnections: configs.int('max.connections'),

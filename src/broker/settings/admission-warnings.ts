@@ -31,7 +31,10 @@ export const SCRAM_USERS_WARNING =
  */
 export function findScramUserWarnings(explicitSettings: ReadonlyMap<string, string>): string[] {
   const hasUsers = [...explicitSettings].some(
-    ([name, text]) => /\.scram-sha-\d+\.sasl\.jaas\.config$/.test(name) && /\suser_/.test(text),
+    ([name, text]) =>
+      name.includes('.scram-sha-') &&
+      /\.scram-sha-\d+\.sasl\.jaas\.config$/.test(name) &&
+      /\suser_/.test(text),
   );
   return hasUsers ? [SCRAM_USERS_WARNING] : [];
 }

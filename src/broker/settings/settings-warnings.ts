@@ -38,10 +38,13 @@ export function findIneffectiveSecuritySettings(
           .flatMap(([name, text]) => (isRelevant(name, text) ? [name] : []))
           .join(', ');
 
-  const saslSettings = listIneffective(hasSasl, (name) =>
-    /(?:^|\.)sasl\.(?:jaas\.config|enabled\.mechanisms|server\.callback\.handler\.class)$/.test(
-      name,
-    ),
+  const saslSettings = listIneffective(
+    hasSasl,
+    (name) =>
+      name.includes('sasl.') &&
+      /(?:^|\.)sasl\.(?:jaas\.config|enabled\.mechanisms|server\.callback\.handler\.class)$/.test(
+        name,
+      ),
   );
   const tlsSettings = listIneffective(
     hasTls,

@@ -239,7 +239,9 @@ export function formatShownFlag({ option, value, origin }: Entry): string {
 
   const isTyped = origin.kind === 'flag' || value === true;
   const givenText = isTyped ? origin.text : (flag?.format ?? String)(value);
-  const text = flag?.redact?.(value) ?? givenText?.replace(/\/\/.*@/s, `//${HIDDEN}@`);
+  const text =
+    flag?.redact?.(value) ??
+    (givenText?.includes('@') ? givenText.replace(/\/\/.*@/s, `//${HIDDEN}@`) : givenText);
 
   const name = `--${getFlagName(option)}`;
   if (text === undefined) return name;

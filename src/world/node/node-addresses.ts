@@ -18,7 +18,10 @@ export const WILDCARD_ADDRESSES: readonly string[] = ['0.0.0.0', '::'];
  * report the first form, and all other code expects the second.
  */
 export function unmapIpv4Address(address: string): string {
-  return /^::ffff:\d+\.\d+\.\d+\.\d+$/i.test(address) ? address.slice(7) : address;
+  // The first test spares a startup the compilation of the pattern.
+  const isMapped =
+    address.includes(':') && address.includes('.') && /^::ffff:\d+\.\d+\.\d+\.\d+$/i.test(address);
+  return isMapped ? address.slice(7) : address;
 }
 
 /**
@@ -26,6 +29,7 @@ export function unmapIpv4Address(address: string): string {
  */
 export function isWildcardHost(host: string): boolean {
   if (host === '') return true;
+  if (!host.startsWith('0') && !host.startsWith(':')) return false;
 
   const isAllZeros = /^[0:.]+$/.test(unmapIpv4Address(host));
   return isAllZeros && (WILDCARD_ADDRESSES.includes(host) || isIP(host) !== 0);
@@ -39,7 +43,7 @@ export async function resolveBindAddresses(host: string): Promise<readonly strin
   if (isWildcardHost(host)) return WILDCARD_ADDRESSES;
   // `localhost` always means both loopback addresses. The resolver's answer would depend on this
   // machine's hosts file, while clients use their own.
-  if (/^localhost\.?$/i.test(host)) return LOOPBACK_ADDRESSES;
+  if (['localhost', 'localhost.'].includes(host.toLowerCase())) return LOOPBACK_ADDRESSES;
   if (isIP(host) !== 0) return [host];
 
   const { lookup } = await import('node:dns/promises');
