@@ -30,7 +30,7 @@ describe('crc32c', () => {
 
   it('agrees with the package crc-32 for each length, before and after it has filled all tables', async () => {
     const url = new URL(`../../src/wire/crc32c-tables.${import.meta.url.split('.').at(-1)}?unused`, import.meta.url);
-    const { computeWithTables } = (await import(url.href)) as typeof import('../../src/wire/crc32c-tables.ts');
+    const { computeWithTables } = (await import(url.href)) as { readonly computeWithTables: (bytes: Buffer) => number };
     for (let size = 0; size < 1000; size++) {
       const bytes = Buffer.from(Array.from({ length: size }, (_, index) => size * 31 + index * index));
       expect(computeWithTables(bytes), `${size} bytes`).to.equal(castagnoli.buf(bytes, 0) >>> 0);

@@ -170,7 +170,9 @@ const socketsAwaitingKoffi = new Set<() => number | undefined>();
 export function preferReno(getDescriptor: () => number | undefined): () => void {
   if (cachedKoffi === undefined) socketsAwaitingKoffi.add(getDescriptor);
   else setReno(getDescriptor());
-  return () => void socketsAwaitingKoffi.delete(getDescriptor);
+  return () => {
+    socketsAwaitingKoffi.delete(getDescriptor);
+  };
 }
 
 let setsockopt: NativeFunction | undefined;
