@@ -399,6 +399,7 @@ describe('the code', () => {
       const named = new Set([
         ...texts.flatMap((text) => text.match(/[\w-]+/g) ?? []),
         ...others.flatMap(([, text]) => text.match(/[\w-]+(?=\.[jt]s\b)/g) ?? []),
+        ...(readFileSync('packaging/compile-wasm.mjs', 'utf8').match(/[\w-]+\.as(?=\.ts\b)/g) ?? []),
       ]);
       expect(others.map(([path]) => path).filter((path) => !named.has(basename(path, '.ts')))).to.deep.equal([]);
     });

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import castagnoli from 'crc-32/crc32c.js';
 import { crc32c } from '../../src/wire/crc32c.ts';
+import { urlOfModule } from '../support/locations.ts';
 import { vectors } from '../support/protocol-data.ts';
 
 interface Row {
@@ -29,8 +30,8 @@ describe('crc32c', () => {
   });
 
   it('agrees with the package crc-32 for each length, before and after it has filled all tables', async () => {
-    const url = new URL(`../../src/wire/crc32c-tables.${import.meta.url.split('.').at(-1)}?unused`, import.meta.url);
-    const { computeWithTables } = (await import(url.href)) as { readonly computeWithTables: (bytes: Buffer) => number };
+    const url = `${urlOfModule('src/wire/crc32c-tables.ts')}?unused`;
+    const { computeWithTables } = (await import(url)) as { readonly computeWithTables: (bytes: Buffer) => number };
     for (let size = 0; size < 1000; size++) {
       const bytes = Buffer.from(Array.from({ length: size }, (_, index) => size * 31 + index * index));
       expect(computeWithTables(bytes), `${size} bytes`).to.equal(castagnoli.buf(bytes, 0) >>> 0);

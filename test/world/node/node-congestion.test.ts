@@ -7,6 +7,7 @@ import { expect } from 'chai';
 import koffi from 'koffi';
 import { NodeNetwork } from '../../../src/world/node/node-network.ts';
 import { getSystemCalls } from '../../../src/world/node/node-system-calls.ts';
+import { urlOfModule } from '../../support/locations.ts';
 import { needs } from '../../support/skips.ts';
 
 /** Returns the congestion control of each socket of this process that is bound to the port. */
@@ -63,8 +64,8 @@ describe('The congestion control of a listener', () => {
     const program = `
       import { readdirSync } from 'node:fs';
       import { createRequire } from 'node:module';
-      import { NodeNetwork } from './src/world/node/node-network.ts';
-      import { getSystemCalls } from './src/world/node/node-system-calls.ts';
+      const { NodeNetwork } = await import(${JSON.stringify(urlOfModule('src/world/node/node-network.ts'))});
+      const { getSystemCalls } = await import(${JSON.stringify(urlOfModule('src/world/node/node-system-calls.ts'))});
       const require = createRequire(import.meta.url);
       const { port, close } = await new NodeNetwork().listen('127.0.0.1', 0, () => undefined);
       const wasLoaded = Object.keys(require.cache).join().includes('koffi');
