@@ -97,8 +97,9 @@ describe('an injected error is like the real one', function () {
       const fields = Object.entries(value).filter(([name]) => !/[eE]rrorMessage$/.test(name));
       return Object.fromEntries(fields.map(([name, entry]) => [name, normalize(entry, names, name)]));
     }
-    if (['sessionId', 'producerId', 'memberId', 'logAppendTimeMs'].includes(field))
-      return Number(value) <= 0 ? Number(value) : field;
+    // The first producer of a broker gets the id 0.
+    if (field === 'producerId') return Number(value) < 0 ? Number(value) : field;
+    if (['sessionId', 'memberId', 'logAppendTimeMs'].includes(field)) return Number(value) <= 0 ? Number(value) : field;
 
     const name = Object.entries(names).find(([, text]) => text === value || (value !== '' && idOf(String(text)) === value));
     return name?.[0] ?? (typeof value === 'bigint' ? Number(value) : value);
