@@ -25,7 +25,8 @@ public final class Hanging {
     }
 
     private static void consume(Map<String, Object> settings, String name, String protocol, boolean commitsEachRecord) {
-        settings.putAll(Map.of("group.protocol", protocol, "auto.offset.reset", "earliest", "enable.auto.commit", !commitsEachRecord));
+        settings.putAll(Map.of(
+                "group.protocol", protocol, "auto.offset.reset", "earliest", "enable.auto.commit", !commitsEachRecord));
         var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of(name));
 
@@ -33,7 +34,8 @@ public final class Hanging {
             for (var record : consumer.poll(POLL_TIME)) {
                 process(record);
                 var partition = new TopicPartition(name, record.partition());
-                if (commitsEachRecord) consumer.commitSync(Map.of(partition, new OffsetAndMetadata(record.offset() + 1)));
+                if (commitsEachRecord)
+                    consumer.commitSync(Map.of(partition, new OffsetAndMetadata(record.offset() + 1)));
             }
         }
     }
@@ -55,7 +57,8 @@ public final class Hanging {
     }
 
     private static void run(String name, String style, String protocol) {
-        Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", System.getenv("BOOTSTRAP"), "group.id", name, "client.id", name));
+        Map<String, Object> settings = new HashMap<>(
+                Map.of("bootstrap.servers", System.getenv("BOOTSTRAP"), "group.id", name, "client.id", name));
         if (protocol.equals("share")) share(settings, name, style.equals("each"));
         else consume(settings, name, protocol, style.equals("each"));
     }

@@ -1,4 +1,4 @@
-"""Starts a consumer for each line NAME STYLE PROTOCOL of its input. The consumer prints NAME and hangs at the value `poison`."""
+"""Starts a consumer for each input line NAME STYLE PROTOCOL. It prints NAME and hangs at the value `poison`."""
 
 import os
 import sys
@@ -30,7 +30,9 @@ def consume(settings, name, protocol, commits_each_record):
 
 
 def share(settings, name, accepts_each_record):
-    consumer = ShareConsumer(settings | {"share.acknowledgement.mode": "explicit" if accepts_each_record else "implicit"})
+    consumer = ShareConsumer(
+        settings | {"share.acknowledgement.mode": "explicit" if accepts_each_record else "implicit"}
+    )
     consumer.subscribe([name])
 
     while True:
