@@ -23,7 +23,7 @@ const PAGE_NAMES = Object.keys(PATHS) as readonly PageName[];
 /** With these, there are more live tabs than the six connections that a browser allows. */
 const FURTHER_TAB_COUNT = 6;
 /** After these steps, the topic is no longer the one that a dialog was opened for. */
-const REPLACING_STEPS = new Set(['reset', 'restore', 'clear', 'create the topic again', 'start afresh']);
+const REPLACING_STEPS = new Set(['reset', 'restore', 'create the topic again', 'start afresh']);
 
 const byText = (a: readonly string[], b: readonly string[]): number => a.join().localeCompare(b.join());
 
