@@ -13,12 +13,15 @@ const OS_READ_AHEAD_GRACE_MS = 2000;
 export class DiskReadTracker {
   #activeReadCount = 0;
   #lastReadMs = 0;
+  /** The system reads only forwards, so the bytes before every read are not being loaded. */
+  #lowestReadPosition = Number.POSITIVE_INFINITY;
   /** The bytes in [loadedStart, loadedEnd) have arrived, and no read of them has begun since. */
   #loadedStart = 0;
   #loadedEnd = 0;
 
   onReadStarted(position: number): void {
     this.#activeReadCount++;
+    this.#lowestReadPosition = Math.min(this.#lowestReadPosition, position);
     if (position === this.#loadedEnd) return;
     this.#loadedStart = position;
     this.#loadedEnd = position;
@@ -36,6 +39,7 @@ export class DiskReadTracker {
   }
 
   mayStillBeLoading(position: number, size: number): boolean {
+    if (position + size <= this.#lowestReadPosition) return false;
     return position < this.#loadedStart || position + size > this.#loadedEnd;
   }
 

@@ -19,6 +19,12 @@ describe('Bytes that the disk may still be delivering', () => {
     expect(ranges.map(([position, size]) => arrivals.mayStillBeLoading(position, size))).to.deep.equal([false, true, true, true]);
   });
 
+  it('are not those before the lowest read', () => {
+    const arrivals = new DiskReadTracker();
+    for (const position of [500, 100, 900]) arrivals.onReadStarted(position);
+    expect([99, 100, 101].map((size) => arrivals.mayStillBeLoading(0, size))).to.deep.equal([false, false, true]);
+  });
+
   it('include bytes that are read again, since they may have left the page cache', () => {
     const arrivals = new DiskReadTracker();
     arrivals.onReadStarted(0);
