@@ -6,7 +6,8 @@ import { loadAllCommands } from '../src/cli/commands.ts';
 import { listSupportedOptions, TOOL_FLAGS } from '../src/cli/kafka-tools/tool-flags.ts';
 import { LOGGERS } from '../src/config/logger-names.ts';
 import { BROKER_CONFIGS } from '../src/wire/generated/configs.ts';
-import { brokenLinks, filesIn, linksOfCode, linksOfPage } from './support/links.ts';
+import { readReferencePages } from './support/examples.ts';
+import { brokenLinks, filesIn, linksOfCode, linksOfPage, withoutCodeBlocks } from './support/links.ts';
 
 const INDEX = 'docs/README.md';
 
@@ -46,20 +47,19 @@ describe('docs/', () => {
     expect([INDEX, ...listed]).to.include.members(filesIn('docs').filter(isPage));
   });
 
-  it('has a section for each command in command.md, and mentions only flags that exist', async () => {
+  it('describes each command on a page of at most 2,000 words, which mentions only flags that exist', async () => {
     const commands = await loadAllCommands();
-    const document = readFileSync('docs/reference/command.md', 'utf8');
-    const headings = document.match(/(?<=^## blumfeld )[a-z][a-z-]+/gm);
-    expect(headings).to.deep.equal([...commands.keys(), 'kafka-topics', 'completion']);
+    const headingPattern = /(?<=^##? blumfeld )[a-z][a-z-]+/gm;
+    const pages = [...readReferencePages()].filter(([, text]) => text.match(headingPattern) !== null);
+    expect(pages.flatMap(([, text]) => text.match(headingPattern))).to.have.members([...commands.keys()]);
+    expect(pages.filter(([, text]) => text.trim().split(/\s+/).length > 2000).map(([name]) => name)).to.deep.equal([]);
+
     const toolFlags = Object.values(TOOL_FLAGS).flatMap(({ options }) => listSupportedOptions(options));
-    const known = [
-      'help',
-      'version',
-      'licenses',
-      ...toolFlags,
-      ...[...commands.values()].flatMap(({ flags }) => Object.keys(flags)),
-    ];
-    expect(known).to.include.members([...new Set(document.match(/(?<=[ `]--)[a-z][a-z-]+/g))]);
+    const commandFlags = [...commands.values()].flatMap(({ flags }) => Object.keys(flags));
+    const prose = pages.map(([, text]) => withoutCodeBlocks(text)).join('\n');
+    expect(['help', 'version', 'licenses', ...toolFlags, ...commandFlags]).to.include.members([
+      ...new Set(prose.match(/(?<=[ `]--)[a-z][a-z-]+/g)),
+    ]);
   });
 
   it('lists and counts the defaults that differ from Apache Kafka’s in defaults.md', () => {

@@ -7,8 +7,8 @@ import { expect } from 'chai';
 import { loadAllCommands } from '../src/cli/commands.ts';
 import { clientResults } from './support/client-results.ts';
 import { WITH_EFFECTS, withOptions } from './support/declared-members.ts';
-import { withErrors } from './support/errors-part.ts';
-import { withCommandFlags, withSomeFlags } from './support/flag-tables.ts';
+import { readReferencePages } from './support/examples.ts';
+import { withCommandFlags } from './support/flag-tables.ts';
 import { withMetrics } from './support/metrics-table.ts';
 import { withRequests } from './support/requests-table.ts';
 import { withSettings } from './support/settings-tables.ts';
@@ -24,16 +24,13 @@ function hasItsTables(path: string, withTables: (document: string) => string): v
 
 describe('docs/', () => {
   it('lists the flags that the commands declare', () => {
-    hasItsTables('docs/reference/command.md', (document) => withCommandFlags(document, commands));
-    hasItsTables('docs/reference/prove.md', (document) => withSomeFlags(document, commands));
+    for (const [name, text] of withCommandFlags(readReferencePages(), commands)) hasItsTables(`docs/reference/${name}`, () => text);
   });
 
   it('lists the broker’s metrics in metrics.md', () => hasItsTables('docs/reference/metrics.md', withMetrics));
 
   it('lists the requests that the broker advertises in requests.md', () =>
     hasItsTables('docs/reference/requests.md', withRequests));
-
-  it('lists the advice on each error code in errors.md', () => hasItsTables('docs/reference/errors.md', withErrors));
 
   it('lists the supported settings in settings.md', () => hasItsTables('docs/reference/settings.md', withSettings));
 

@@ -76,7 +76,7 @@ const TERRAFORM_VALUES = {
 };
 
 const checks = new Checks();
-const recipes = examplesIn('docs/reference/profile.md').filter(({ text }) => text.startsWith('jq '));
+const recipes = examplesIn('docs/reference/saving-a-profile.md').filter(({ text }) => text.startsWith('jq '));
 
 function runRecipe(folder: string, inputName: string, input: string): void {
   const recipe = recipes.find(({ text }) => text.includes(`' ${inputName} > `));

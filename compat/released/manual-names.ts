@@ -11,11 +11,11 @@ export interface PromisedName {
 }
 
 export const EXPORTS_FILE = 'packaging/published.ts';
-const COMMANDS_PAGE = 'docs/reference/command.md';
+const FLAGS_PATTERN = /<!-- (?:common flags|flag(?:s| names) of (\S+)) -->([^]*?)<!-- \//g;
 
 /** The first group of each pattern is a name. */
 const PATTERN_BY_KIND: Readonly<Record<string, RegExp>> = {
-  command: /(?:^## |`)(blumfeld [a-z][a-z-]+|kafka-[a-z-]+(?=[ `]))/gm,
+  command: /(?:^##? |`)(blumfeld [a-z][a-z-]+|kafka-[a-z-]+(?=[ `]))/gm,
   flag: /`(--[a-z][a-z0-9.-]*[a-z0-9])/g,
   // The first cell of a row. It also has the routes that the manual lists below `/api/`.
   option: /(?<=^\| (?:[^|\n]* )?)`([a-z]\w*(?:[./-]\w+)*)(?=[`:? ])/gm,
@@ -41,20 +41,20 @@ function hasWord(text: string, name: string): boolean {
   return new RegExp(`${start}${name.replaceAll('.', '\\.')}(?![\\w-])`).test(text);
 }
 
-/** The flags in the table of each command, and the actions in its heading, such as `topic list|create`. */
+/** The generated flags of each command, and the actions in its heading, such as `topic list|create`. */
 function listCommandParts(manual: Manual): PromisedName[] {
-  const sections = (manual.get(COMMANDS_PAGE) ?? '').split(/^## /m).slice(1);
+  const text = joinPages(manual);
 
-  return sections.flatMap((section) => {
-    const [, command = 'any cluster', actions = ''] = /^blumfeld (\S+)(?: ([a-z|]+\|[a-z]+))?/.exec(section) ?? [];
-    // A row may have several flags, in any order.
-    const firstCells = findAll(section, /^\| (`-.*?) \|/gm).join('\n');
-    const flags = findAll(firstCells, /[` ](--[a-z][a-z0-9.-]*)/g);
-    return [
-      ...flags.map((name) => ({ kind: 'flag', name, command })),
-      ...findAll(actions, /(\w+)/g).map((name) => ({ kind: 'action', name, command })),
-    ];
+  const flags = [...text.matchAll(FLAGS_PATTERN)].flatMap(([, command = 'any cluster', part = '']) => {
+    // The description of a flag may name those of other commands.
+    const withoutDescriptions = part.replaceAll(/^(\| .*?) \|.*/gm, '$1');
+    return findAll(withoutDescriptions, /`(--[a-z][a-z0-9.-]*)/g).map((name) => ({ kind: 'flag', name, command }));
   });
+
+  const actions = [...text.matchAll(/^##? blumfeld (\S+) ([a-z|]+\|[a-z]+)/gm)].flatMap(([, command = '', names = '']) =>
+    names.split('|').map((name) => ({ kind: 'action', name, command })),
+  );
+  return [...flags, ...actions];
 }
 
 const listExports = (manual: Manual): string[] =>

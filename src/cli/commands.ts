@@ -1,4 +1,4 @@
-/** The commands by name, in the order of the manual. Each one is loaded on demand. */
+/** The commands by name. Each one is loaded on demand. */
 import type { Command } from './framework/command.ts';
 
 export const COMMAND_LOADERS = new Map<string, () => Promise<Command>>([

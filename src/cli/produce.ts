@@ -87,7 +87,7 @@ const FLAGS = {
     },
   ),
   tombstone: booleanFlag(
-    '[deletes keys](command.md#tombstones) in the partitions that have them: `--key`, each VALUE, or each line',
+    '[deletes keys](produce.md#tombstones) in the partitions that have them: `--key`, each VALUE, or each line',
   ),
   delimiter: valueFlag('TEXT', 'separates records; if it is empty, the whole input is one record', {
     default: '\\n',

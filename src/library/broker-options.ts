@@ -43,7 +43,7 @@ export interface BrokerOptions {
    */
   readonly topics?: Readonly<Record<string, TopicOptions>>;
   /**
-   * The data directory. [A restart](command.md#a-restart) that leaves out its login, TLS or longer
+   * The data directory. [A restart](start.md#a-restart) that leaves out its login, TLS or longer
    * retention is refused. Default: a temporary directory, which is removed when the broker stops.
    */
   readonly dataDir?: string;
@@ -86,7 +86,7 @@ export interface BrokerOptions {
   /** `true` [records requests](testing.md#requests) from startup on, for `broker.requests()`. */
   readonly requests?: boolean;
   /**
-   * `true` opens [the control interface](console.md#the-control-interface) on a free port, and a
+   * `true` opens [the control interface](control.md) on a free port, and a
    * number opens it on that port. `broker.controlUrl` and `broker.controlToken` contain its address
    * and token. `{ schemaRegistry, schemaRegistryCa }` also sets [the schema
    * registry](console.md#avro-protobuf-and-json-schema).

@@ -71,6 +71,11 @@ describe('the declaration of a command', () => {
     expect(help).not.to.match(/^(?!The manual).{81}/m);
   });
 
+  it('is in the main help after those of the first day, unless it is one of them', () => {
+    const names = formatMainHelp().match(/(?<=^ {2}blumfeld )\S+/gm);
+    expect(names?.slice(0, 7)).to.deep.equal(['init', 'start', 'status', 'stop', 'run', 'produce', 'consume']);
+  });
+
   it('has an example of check in the main help that compares the rights', () => {
     expect(formatMainHelp()).to.match(/blumfeld check --like \S+ --principal \S+ -- /);
   });

@@ -5,11 +5,14 @@ import { compareManuals, extractUpdateSteps } from '../../compat/released/manual
 const RELEASED = {
   'docs/reference/command.md': [
     '## blumfeld consume TOPIC',
+    '<!-- flags of consume -->',
     '| `--json` | prints JSON |',
-    '| `--from OFFSET` | where it starts |',
+    '| `--from OFFSET` | where it starts, with or without `--json` |',
+    '<!-- /flags of consume -->',
     '## blumfeld topic list|create',
-    '| `--json` | prints JSON |',
-    '| `--yes`, `--project FILE` | as for others |',
+    '<!-- flag names of topic -->',
+    'Flags: `--json`, `--yes`, `--project FILE`.',
+    '<!-- /flag names of topic -->',
   ].join('\n'),
   'docs/node.md': [
     '| `dataDir` | a folder |',

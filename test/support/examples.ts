@@ -28,6 +28,14 @@ export function listManualPages(commit: string | undefined): string[] {
 export const readManualPage = (path: string, commit: string | undefined): string =>
   commit === undefined ? readFileSync(path, 'utf8') : git('show', `${commit}:${path}`);
 
+/** Returns today's pages of docs/reference by their file names. */
+export const readReferencePages = (): ReadonlyMap<string, string> =>
+  new Map(
+    readdirSync('docs/reference')
+      .filter((name) => /^\w.*\.md$/.test(name))
+      .map((name) => [name, readFileSync(`docs/reference/${name}`, 'utf8')]),
+  );
+
 export function parseExamples(path: string, document: string): Example[] {
   return [...document.matchAll(/^```(\w*)\n([\s\S]*?)^```$/gm)].map(({ index, 1: language = '', 2: text = '' }) => ({
     place: `${path}:${document.slice(0, index).split('\n').length}`,

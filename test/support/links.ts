@@ -20,7 +20,7 @@ export function filesIn(folder: string): string[] {
     .flatMap((entry) => (entry.isDirectory() ? filesIn(join(folder, entry.name)) : [join(folder, entry.name)]));
 }
 
-const withoutCodeBlocks = (text: string): string => text.replaceAll(/^ *```[\s\S]*?^ *```/gm, '');
+export const withoutCodeBlocks = (text: string): string => text.replaceAll(/^ *```[\s\S]*?^ *```/gm, '');
 
 /** Returns the anchors that GitHub generates for the headings of a page. */
 function anchorsOf(path: string): string[] {

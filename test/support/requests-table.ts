@@ -1,4 +1,4 @@
-/** Generates the table in docs/reference/requests.md from the response to ApiVersions. */
+/** Generates the list in docs/reference/requests.md from the response to ApiVersions. */
 import { listAdvertisedApis, HANDLERS } from '../../src/api/table.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 import { withPart } from './generated-part.ts';
@@ -16,17 +16,18 @@ const LIMITED: Partial<Record<ApiName, string>> = {
   streamsGroupTopologyDescriptionUpdate: 'refused: no plug-in stores descriptions',
 };
 
-function apiTable(): string {
+function listApis(): string {
   const names = new Map(Object.entries(APIS).map(([name, api]) => [api.key, { name: name as ApiName, shown: api.name }]));
-  const rows = listAdvertisedApis(HANDLERS).map(({ apiKey, minVersion, maxVersion }) => {
+  const entries = listAdvertisedApis(HANDLERS).map(({ apiKey, minVersion, maxVersion }) => {
     const api = names.get(apiKey);
     if (api === undefined) throw new Error(`key ${apiKey} has no schema`);
-    return `| ${apiKey} | ${api.shown} | ${minVersion}-${maxVersion} | ${LIMITED[api.name] ?? ''} |`;
+    const versions = minVersion === maxVersion ? minVersion : `${minVersion}-${maxVersion}`;
+    return `${api.shown} ${versions}${api.name in LIMITED ? ` (${LIMITED[api.name]})` : ''}`;
   });
-  return ['| key | request | versions | limits |', '|---|---|---|---|', ...rows].join('\n');
+  return `${entries.join(',\n')}.`;
 }
 
-/** Returns the text of docs/reference/requests.md with an updated table. */
+/** Returns the text of docs/reference/requests.md with an updated list. */
 export function withRequests(document: string): string {
-  return withPart(document, 'apis', apiTable());
+  return withPart(document, 'apis', listApis());
 }

@@ -14,39 +14,41 @@ function defaultOf({ default: value, development }: ConfigFact): string {
 
 const CHANGED_AT_RUN_TIME: ReadonlySet<string | undefined> = new Set(['cluster-wide', 'per-broker']);
 
+function nameOf({ name, update }: ConfigFact): string {
+  return `${code(name)}${CHANGED_AT_RUN_TIME.has(update) && !name.startsWith('listener') ? ' *' : ''}`;
+}
+
+/** The settings of the broker that give a config of topics or groups its default. */
+function listFallbacks({ broker = [] }: ConfigFact): ConfigFact[] {
+  const names = typeof broker === 'string' ? [broker] : broker.map(({ name }) => name);
+  return names.flatMap((name) => BROKER_CONFIGS.filter((fact) => fact.name === name));
+}
+
+const isDescribed = (fact: ConfigFact): boolean => describeConfigEffect(fact) !== undefined;
+const TOPIC_ROWS = TOPIC_CONFIGS.filter(isDescribed);
+const GROUP_ROWS = GROUP_CONFIGS.filter((fact) => isDescribed(fact) && fact.internal !== true);
+
 function brokerTable(): string {
+  const fallbacks = new Set([...TOPIC_ROWS, ...GROUP_ROWS].flatMap(listFallbacks));
   const rows = BROKER_CONFIGS.flatMap((fact) => {
     const effect = describeConfigEffect(fact);
-    if (effect === undefined || fact.internal === true) return [];
-    const mark = CHANGED_AT_RUN_TIME.has(fact.update) && !fact.name.startsWith('listener') ? ' *' : '';
-    return [`| ${code(fact.name)}${mark} | ${defaultOf(fact)} | ${escaped(effect)} |`];
+    if (effect === undefined || fact.internal === true || fallbacks.has(fact)) return [];
+    return [`| ${nameOf(fact)} | ${defaultOf(fact)} | ${escaped(effect)} |`];
   });
   return ['| setting | default | what it does |', '|---|---|---|', ...rows].join('\n');
 }
 
-function topicTable(): string {
-  const rows = TOPIC_CONFIGS.flatMap((fact) => {
-    const effect = describeConfigEffect(fact);
-    if (effect === undefined) return [];
-    const fallbacks = (typeof fact.broker === 'object' ? fact.broker : []).map(({ name }) => code(name));
-    return [`| ${code(fact.name)} | ${defaultOf(fact)} | ${fallbacks.join(', ')} | ${escaped(effect)} |`];
+function formatConfigTable(facts: readonly ConfigFact[], subjects: string, findDefault: (fact: ConfigFact) => string): string {
+  const rows = facts.map((fact) => {
+    const fallbacks = listFallbacks(fact).map(nameOf).join(', ');
+    return `| ${code(fact.name)} | ${findDefault(fact)} | ${fallbacks} | ${escaped(describeConfigEffect(fact) ?? '')} |`;
   });
-  return ['| config | default | for all topics | what it does |', '|---|---|---|---|', ...rows].join('\n');
-}
-
-function groupTable(): string {
-  const rows = GROUP_CONFIGS.flatMap((fact) => {
-    const effect = describeConfigEffect(fact);
-    if (effect === undefined || fact.internal === true) return [];
-    const fallback = typeof fact.broker === 'string' ? `the broker's ${code(fact.broker)}` : defaultOf(fact);
-    return [`| ${code(fact.name)} | ${fallback} | ${escaped(effect)} |`];
-  });
-  return ['| config | default | what it does |', '|---|---|---|', ...rows].join('\n');
+  return [`| config | default | for all ${subjects} | what it does |`, '|---|---|---|---|', ...rows].join('\n');
 }
 
 /** Returns the text of docs/reference/settings.md with updated tables. */
 export function withSettings(document: string): string {
   const withBroker = withPart(document, 'broker', brokerTable());
-  const withTopic = withPart(withBroker, 'topic', topicTable());
-  return withPart(withTopic, 'group', groupTable());
+  const withTopic = withPart(withBroker, 'topic', formatConfigTable(TOPIC_ROWS, 'topics', defaultOf));
+  return withPart(withTopic, 'group', formatConfigTable(GROUP_ROWS, 'groups', (fact) => defaultOf(listFallbacks(fact)[0] ?? fact)));
 }

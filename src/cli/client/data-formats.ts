@@ -37,7 +37,7 @@ function parseFormatFlag(text: string, flag: string): DataFormat {
 export const FORMAT_FLAGS = {
   'key-format': valueFlag(
     'FORMAT',
-    '[format](command.md#formats-of-keys-and-values) of keys, such as `long`, `time-window:text`, `msgpack` or `order.proto`',
+    '[format](consume.md#formats-of-keys-and-values) of keys, such as `long`, `time-window:text`, `msgpack` or `order.proto`',
     { parse: parseFormatFlag },
   ),
   'value-format': valueFlag('FORMAT', 'the same for values', { parse: parseFormatFlag }),

@@ -1,21 +1,22 @@
 /** `blumfeld --help`, which has to fit one screen. */
 import { formatUserManualLocation } from '../manual.ts';
 
-export const formatMainHelp = (): string => `A Kafka broker for development and tests
+export const formatMainHelp = (): string => `A Kafka broker for development and tests. For the first day:
 
-Run brokers:
   blumfeld init             writes blumfeld.json: port, topics and settings
   blumfeld start            runs a broker, with a console for the browser
-  blumfeld cluster          runs several brokers and their controllers
   blumfeld status           shows the addresses of a running broker or cluster
   blumfeld stop             stops it; --delete also removes its data
   blumfeld run              runs your tests with a temporary broker
+  blumfeld produce          writes records, to any Kafka cluster
+  blumfeld consume          prints records, of any Kafka cluster
+
+Before production:
+  blumfeld cluster          runs several brokers and their controllers
   blumfeld check            runs your tests, and lists what production lacks
   blumfeld prove            checks an application under production's failures
 
 Work with any Kafka cluster:
-  blumfeld produce          writes records
-  blumfeld consume          prints records
   blumfeld copy             copies records to a local cluster, and masks them
   blumfeld topic            lists, creates, describes, clears or deletes topics
   blumfeld group            shows the lag of groups, and resets their offsets
@@ -32,7 +33,6 @@ Work on a data directory:
   blumfeld verify           reports damage
   blumfeld export-quorum    moves the metadata to new controllers
 
-Examples: blumfeld start --detach --topic orders:3
-          blumfeld check --like prod.json --principal app -- npm test
+Example: blumfeld check --like prod.json --principal app -- npm test
 More: blumfeld COMMAND --help, --version, --licenses, completion bash|zsh
 ${formatUserManualLocation()}`;

@@ -58,15 +58,15 @@ export const PROVE_FLAGS = {
   ),
   caller: valueFlag(
     'COMMAND',
-    '[calls the service](prove.md#a-service-that-is-called) at `localhost:$BLUMFELD_INSTANCE_PORT`, and prints the id of each accepted call',
+    '[calls the service](prove-applications.md#a-service-that-is-called) at `localhost:$BLUMFELD_INSTANCE_PORT`, and prints the id of each accepted call',
   ),
   dependency: repeatableFlag(
     'VARIABLE[=ADDRESS]',
-    'lets [a database or another service](prove.md#a-database-that-fails) fail, too, whose URL or HOST:PORT the application reads from this variable',
+    'lets [a database or another service](prove-applications.md#a-database-that-fails) fail, too, whose URL or HOST:PORT the application reads from this variable',
   ),
   'from-schema-registry': valueFlag(
     'URL',
-    'schema registry from which [the schemas of the input](prove.md#schemas) are copied',
+    'schema registry from which [the schemas of the input](prove-applications.md#schemas) are copied',
     {
       defaultDescription: 'those of `--schema`',
       onlyWith: ['input'],
@@ -102,7 +102,7 @@ export const PROVE_FLAGS = {
   }),
   outage: valueFlag(
     'DURATION',
-    'the length of [an outage](prove.md#outages), such as `150s`; with 0, all strikes are short',
+    'the length of [an outage](prove-events.md#outages), such as `150s`; with 0, all strikes are short',
     {
       parse: parseOutageMs,
       default: '15s',
@@ -123,7 +123,7 @@ export const PROVE_FLAGS = {
     'TOPIC=all|last|none',
     'compares all records of this topic, the last value of each key, or nothing',
     {
-      defaultDescription: '[chosen for each topic](prove.md#what-is-compared)',
+      defaultDescription: '[chosen for each topic](prove-applications.md#what-is-compared)',
     },
   ),
   ignore: repeatableFlag('TOPIC.FIELD', 'does not compare this field', {

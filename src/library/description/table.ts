@@ -101,7 +101,7 @@ export const OPTIONS = {
   detach: one<boolean>({
     takers: SERVERS,
     flag: {
-      text: 'runs in [the background](command.md#the-background), and returns when clients can connect; `-d` for short',
+      text: 'runs in [the background](background.md#detach), and returns when clients can connect; `-d` for short',
       short: 'd',
     },
     traits: ['unrecorded', 'uncompared'],
@@ -110,12 +110,12 @@ export const OPTIONS = {
     takers: ['Broker.start', ...COMMANDS],
     flag: {
       placeholder: 'N',
-      text: 'port of the first listener; [0 moves every port](command.md#free-ports)',
+      text: 'port of the first listener; [0 moves every port](start.md#free-ports)',
       defaultText: '`listeners`, else 9092',
       parse: parsePort,
       byCommand: {
         cluster: {
-          text: 'port of the first broker; the others and the controllers use the next ones. [0 moves every port](command.md#free-ports)',
+          text: 'port of the first broker; the others and the controllers use the next ones. [0 moves every port](start.md#free-ports)',
         },
         run: {
           text: "the first broker's port, for tests with a fixed address. A cluster's other nodes use the next ones",
@@ -458,13 +458,13 @@ export const OPTIONS = {
     takers: [...LIBRARY, ...SERVERS, ...RUNS],
     flag: {
       placeholder: 'PORT',
-      text: 'port of [the control interface](console.md#the-control-interface); 0 selects a free port',
+      text: 'port of [the control interface](control.md); 0 selects a free port',
       defaultText: '9080, or the next free port',
       parse: (text, name) => ({ port: parsePort(text, name) }),
       format: (control) => `${(control && control.port) ?? 9080}`,
       byCommand: {
         run: {
-          text: 'opens [the control interface](console.md#the-control-interface); 0 selects a free port. `BLUMFELD_CONTROL` and `BLUMFELD_CONTROL_TOKEN` contain its URL and token',
+          text: 'opens [the control interface](control.md); 0 selects a free port. `BLUMFELD_CONTROL` and `BLUMFELD_CONTROL_TOKEN` contain its URL and token',
         },
       },
     },
@@ -667,7 +667,7 @@ export const OPTIONS = {
     flag: {
       placeholder: 'FILE',
       isValueOptional: true,
-      text: 'prints [the whole report](command.md#the-report-of-run), with the needed ACLs and the risks, and writes it to FILE as JSON',
+      text: 'prints [the whole report](run.md#the-report-of-run), with the needed ACLs and the risks, and writes it to FILE as JSON',
       defaultText: 'one screen, if the command fails',
       writesFile: 'before-reading',
     },

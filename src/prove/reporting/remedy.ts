@@ -187,7 +187,7 @@ const STALLED_PROCESS_ADVICE =
 
 const CLIENT_DEFECT_ADVICE =
   'The client may have a defect, even in its latest release. ' +
-  'Look for these faults under "Defects of clients" in the manual: docs/reference/prove.md#defects-of-clients';
+  'Look for these faults under "Defects of clients" in the manual: docs/reference/prove-events.md#defects-of-clients';
 
 const REASSIGNMENT_ADVICE =
   'After each rebalance, work on all assigned partitions, including new ones and those that were revoked before.';

@@ -115,9 +115,9 @@ describe('The report of a proof', () => {
     const event = PROOF_EVENTS.find(({ name }) => name === 'rough-weather') as ProofEvent;
 
     expect(suggestRemedy(event, { ...SURVIVED, verdict: 'failed', halt: 'stuck' }, run))
-      .to.include('docs/reference/prove.md#defects-of-clients')
+      .to.include('docs/reference/prove-events.md#defects-of-clients')
       .and.not.to.include('try the latest release');
-    expect(readFileSync('docs/reference/prove.md', 'utf8')).to.include('\n## Defects of clients\n');
+    expect(readFileSync('docs/reference/prove-events.md', 'utf8')).to.include('\n## Defects of clients\n');
   });
 
   it('is a JUnit report with text that XML allows', () => {
