@@ -1,6 +1,6 @@
 /** Writes a package into a project for `pack.mjs`. */
 import { spawn, spawnSync } from 'node:child_process';
-import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, cpSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, cpSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative } from 'node:path';
 import { buildBroker, buildVersion, CHECKOUT, checkTools, fail, finish, runs, runScript } from './checkout.mjs';
@@ -12,6 +12,9 @@ const FAILURE = 'the package was not built; see above';
 const quoted = (path) => (/^[\w./+-]+$/.test(path) ? path : `"${path}"`);
 
 /** `pathOf` gives the package's file or folder, and `builds` matches the names of all builds beside it. */
+const readPythonRelease = () =>
+  /^requires-python = ">=(.*)"/m.exec(readFileSync(join(CHECKOUT, 'clients/python/pyproject.toml'), 'utf8'))[1];
+
 const LANGUAGES = {
   node: {
     pathOf: (version) => `blumfeld-${version}.tgz`,
@@ -29,7 +32,7 @@ With pnpm, run:
     lines: ({ path }) => `With pip, put this line into requirements.txt:
   ./${path}
 With uv, run:
-  uv add --dev ${quoted(`./${path}`)}`,
+  uv add --dev --marker "python_version >= '${readPythonRelease()}'" ${quoted(`./${path}`)}`,
   },
   java: {
     pathOf: (version) => `maven/io/blumfeld/blumfeld/${version}`,

@@ -1,47 +1,32 @@
 /**
- * Runs every example of the README and docs/. Only the ports are changed. Blocks of type `text` are not examples.
- * `compat/first-record` and `compat/testing` run the examples that need more than Node.js. `compat/run released examples` runs
- * this file with the manual of the last release.
+ * Runs the examples of the README and docs/ that need only Node.js. Only the addresses are changed. `manual-blocks.system.test.ts`
+ * checks the others. `compat/run released examples` runs this file with the manual of the last release.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  chmodSync,
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { rootCertificates } from 'node:tls';
 import { expect } from 'chai';
 import { transformSync } from 'esbuild';
 import { freePort } from '../compat/free-port.ts';
 import { Broker } from '../src/library/broker.ts';
 import { killDetachedBrokers } from './support/detached-brokers.ts';
-import { type Example, examplesIn, listManualPages, MANUAL_COMMIT, parseExamples, readManualPage } from './support/examples.ts';
+import { installPackage, PREPARATIONS, PROJECT_PARTS, REMOTE_ADDRESS, startRemote, writeProject } from './support/example-project.ts';
+import { type Example, examplesIn, isRunByTests, listManualPages, MANUAL_COMMIT, parseExamples, readManualPage } from './support/examples.ts';
 import { exampleWith, MISTAKES } from './support/mistakes.ts';
 import { endsWithThis } from './support/own-children.ts';
 import { ask } from './support/one-question.ts';
+import { listWorkflowSteps } from './support/workflow-steps.ts';
 
 const documents = listManualPages(MANUAL_COMMIT).filter((path) => !path.startsWith('clients/'));
-const NOT_RUN = new Set(['text', 'mermaid', 'yaml', 'toml', 'jsonc', 'xml', 'diff']);
-const ELSEWHERE = new Set(['java', 'kotlin', 'python', 'go']);
-const TOOLS_ELSEWHERE = /(?:^|\| |-- )(?:docker|kcat|mvn|go) /m;
-/** `compat/first-record` runs the service in the guide to `prove`, which takes half a minute. */
-const SERVICE = /process\.env\.KAFKA_BOOTSTRAP_SERVERS/;
 
 const todaysTexts = new Set(
   listManualPages(undefined).flatMap((path) => parseExamples(path, readManualPage(path, undefined)).map(({ text }) => text)),
 );
 /** An example of a released manual needs no second run if today's manual has it, too. */
-const needsRun = ({ language, text }: Example): boolean =>
-  !NOT_RUN.has(language) && (MANUAL_COMMIT === undefined || !todaysTexts.has(text));
+const needsRun = (example: Example): boolean =>
+  isRunByTests(example) && (MANUAL_COMMIT === undefined || !todaysTexts.has(example.text));
 
 /** Defines a test that follows the examples of whole pages. */
 function itFollows(pages: readonly string[], title: string, test: () => Promise<void>): void {
@@ -59,14 +44,13 @@ const STEPS = examplesIn('README.md')
 /** Older manuals have neither `init` nor a project's file. */
 const INIT_STEP = STEPS.find((step) => step.startsWith('blumfeld init'));
 const [START_STEP = '', STATUS_STEP = '', STOP_STEP = '', ...STEPS_WITH_TESTS] = STEPS.filter((step) => step !== INIT_STEP);
-const PROJECT_PARTS = examplesIn('README.md').filter(({ language }) => language === 'jsonc');
 
-/** The examples of these pages have to fail, or depend on each other. */
+/** The programs of this page have to fail. */
 const PRODUCTION = 'docs/production.md';
+/** The examples of this page depend on each other. */
 const WRITE_PATH = 'docs/write-path.md';
-const WITH_OWN_TEST = new Set([PRODUCTION, WRITE_PATH]);
 
-/** Its commands name the cluster `prod:9093`. The test of `PRODUCTION` starts that cluster, and runs them. */
+/** The test of `PRODUCTION` runs its two commands that read a cluster, one after the other. */
 const CHECK = 'docs/check.md';
 
 /** Its program asserts nothing, but the page says what it prints. */
@@ -75,7 +59,7 @@ const EXPLAIN = 'docs/explain.md';
 /** Programs that run until Ctrl-C, with their expected output. */
 const GOES_ON: readonly (readonly [text: RegExp, said: RegExp])[] = [
   [/groupId: 'readers'/, /^one hello\n/m],
-  [/blumfeld (?:start|cluster)/, /ready on .*\n/],
+  [/blumfeld (?:start|cluster|console)/, /ready on .*\n/],
 ];
 
 const inOneLine = (text: string): string => text.trim().replaceAll(/\s+/g, ' ');
@@ -146,74 +130,66 @@ async function checkAdvertised(text: string): Promise<void> {
 
 function defineExampleTests(pages: readonly string[], isWorstCase: boolean): void {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-examples-'));
-  let broker: Broker;
   let namesBefore: readonly string[];
 
-  before(() => {
-    const modules = join(folder, 'node_modules');
-    for (const made of [modules, join(folder, 'bin')]) mkdirSync(made);
-    symlinkSync(resolve('.'), join(modules, 'blumfeld'));
-    symlinkSync(resolve('node_modules/kafkajs'), join(modules, 'kafkajs'));
-    writeFileSync(join(folder, 'ca.pem'), rootCertificates[0] ?? '');
-    writeFileSync(join(folder, 'order.avsc'), '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}');
-    const blumfeld = join(folder, 'bin/blumfeld');
-    writeFileSync(blumfeld, `#!/bin/sh\nexec node '${resolve('build/bin/main.cjs')}' "$@"\n`);
-    chmodSync(blumfeld, 0o755);
-  });
+  before(() => installPackage(folder));
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  beforeEach(async () => {
-    namesBefore = readdirSync(folder);
-    broker = await Broker.start({ port: 0 });
-  });
+  beforeEach(() => void (namesBefore = readdirSync(folder)));
   afterEach(async () => {
-    await broker.stop();
     const leftRunning = await killDetachedBrokers(folder);
     // The next example would otherwise start with the topics, users and certificates of this one.
     for (const name of readdirSync(folder)) if (!namesBefore.includes(name)) rmSync(join(folder, name), { recursive: true });
     expect(leftRunning, 'data directories whose broker still runs').to.deep.equal([]);
   });
 
-  async function runProgram({ text, language }: Omit<Example, 'place'>): Promise<string> {
+  async function runProgram({ text, language }: Pick<Example, 'text' | 'language'>): Promise<string> {
+    await using broker = await Broker.start({ port: 0 });
     const there = text.replaceAll('localhost:9092', broker.bootstrapServers);
     const { code } = transformSync(there, { loader: language as 'js' | 'ts', target: 'esnext' });
     writeFileSync(join(folder, 'example.mjs'), code);
     if (/^it\(/m.test(text))
-      return run(`exec node '${resolve('node_modules/mocha/bin/mocha.js')}' --no-config example.mjs`, folder);
-    return run('exec node example.mjs', folder, GOES_ON.find(([part]) => part.test(text))?.[1]);
+      return await run(`exec node '${resolve('node_modules/mocha/bin/mocha.js')}' --no-config example.mjs`, folder);
+    return await run('exec node example.mjs', folder, GOES_ON.find(([part]) => part.test(text))?.[1]);
   }
 
-  async function runCommands({ text }: Example): Promise<void> {
-    let there = /--port|listeners=/i.test(text) ? text : text.replace('blumfeld start', 'blumfeld start --port 9092');
-    // `--port 0` selects free ports. By default, the cluster uses consecutive ports, and some of them may be in use.
-    there = there.replace('blumfeld cluster', 'blumfeld cluster --port 0');
-    there = there.replace('--for-containers', '--for-containers --port 0');
-    there = there.replace('registry.example', '127.0.0.1');
-    const ports = new Map<string, number>();
-    if (text.includes('--bootstrap-server localhost:9092')) ports.set('9092', Number(broker.bootstrapServers.split(':')[1]));
+  async function runCommands({ place, text }: Pick<Example, 'place' | 'text'>): Promise<void> {
+    const ports = new Map([['9092', await freePort()]]);
+    writeProject(folder, ports.get('9092') ?? 0);
+    await using remote = await startRemote(folder);
+
+    // Port 0 also moves the further nodes of a cluster, the registry and the listener for containers, whose ports may be in use.
+    let there = text.replace(/blumfeld (?:cluster|start(?=.* --(?:for-containers|schema)\b))/, '$& --port 0');
+    there = there.replace('registry.example', '127.0.0.1').replaceAll(REMOTE_ADDRESS, 'REMOTE');
     for (const port of there.match(PORT) ?? []) ports.set(port, ports.get(port) ?? (await freePort()));
-    there = there.replaceAll(PORT, (port) => String(ports.get(port)));
+    there = there.replaceAll(PORT, (port) => String(ports.get(port))).replaceAll('REMOTE', remote.bootstrapServers);
 
     // A start in the background returns by itself, and Ctrl-C does not reach its broker.
     if (/blumfeld (?:start|cluster).* (?:--detach|-d)\b/.test(there)) {
-      expect(await run(`${there}\nblumfeld stop`, folder)).to.match(/ready on [^]*^Stopped the /m);
+      await run(`${there}\nblumfeld stop`, folder);
       return;
     }
-    await run(`${MAKE}\n${there}`, folder, GOES_ON.find(([part]) => part.test(text))?.[1], () => checkAdvertised(there));
+
+    const hasOwnBroker = /blumfeld (?:start|cluster)|^make /m.test(there);
+    if (!hasOwnBroker) await run(PREPARATIONS[place.replace(/:\d+$/, '')] ?? 'blumfeld start -d', folder);
+    const output = await run(`${MAKE}\n${there}`, folder, GOES_ON.find(([part]) => part.test(text))?.[1], () => checkAdvertised(there));
+    if (!hasOwnBroker) expect(await run('blumfeld stop', folder), output).to.match(/^Stopped the /m);
   }
 
-  for (const example of pages.filter((path) => !WITH_OWN_TEST.has(path)).flatMap(examplesIn)) {
-    const { place, language, text } = example;
-    if (!needsRun(example) || ELSEWHERE.has(language) || TOOLS_ELSEWHERE.test(text) || SERVICE.test(text)) continue;
-    if ([STEPS.slice(0, 2).join('\n'), ...STEPS_WITH_TESTS].some((step) => text.startsWith(step))) continue;
+  for (const example of pages.filter((path) => path !== WRITE_PATH).flatMap(examplesIn)) {
+    const { place, language, kind, text } = example;
+    const steps = kind === 'workflow' ? listWorkflowSteps(text) : [];
+    // Only GitHub can run a step with `uses`.
+    if (steps.length > 0 && steps.every((step) => step.uses === undefined))
+      it(`${place} runs`, () => runCommands({ place, text: steps.map((step) => step.run).join('\n') }));
+
+    if (!needsRun(example) || (place.startsWith(PRODUCTION) && language !== 'sh')) continue;
+    if (place.startsWith('README.md') && STEPS.some((step) => text.startsWith(step))) continue;
     it(`${place} runs`, async () => {
-      if (language === 'js' || language === 'ts') {
-        const output = await runProgram(example);
-        if (place.startsWith(EXPLAIN)) expect(output).to.include('Set auto.offset.reset=earliest');
-        return;
-      }
-      expect(language, 'the language of a block; a block of text is not run').to.equal('sh');
-      return runCommands(example);
+      if (language === 'sh') return runCommands(example);
+
+      const output = await runProgram(example);
+      if (place.startsWith(EXPLAIN)) expect(output).to.include('Set auto.offset.reset=earliest');
     });
   }
 
@@ -257,9 +233,7 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
 
       await run(`${INIT_STEP} --bootstrap-server ${production.bootstrapServers}`, project);
       const file = join(project, 'blumfeld.json');
-      const parts = [readFileSync(file, 'utf8'), ...PROJECT_PARTS.map(({ text }) => text)].map(
-        (text) => JSON.parse(text) as object,
-      );
+      const parts = [JSON.parse(readFileSync(file, 'utf8')) as object, ...PROJECT_PARTS];
       // Unlike production, the team's own Kafka creates topics on first use.
       writeFileSync(file, JSON.stringify(Object.assign({}, ...parts, { settings: {} })));
     });
@@ -352,7 +326,6 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
       expect(printed).to.include('1 failing');
       if (showsOutput) expect(inOneLine(printed), printed).to.include(inOneLine(report.text));
       await runThere(comparing);
-      for (const example of examplesIn(PRODUCTION).filter(({ language }) => language === 'sh')) await runCommands(example);
     },
   );
 

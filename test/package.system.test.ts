@@ -94,7 +94,7 @@ describe('the npm package', function () {
     for (const path of ['clients', 'packaging', 'protocol', 'src', 'build/bin', 'node_modules'])
       mkdirSync(join(checkout, path), { recursive: true });
     writeFileSync(join(checkout, 'package.json'), JSON.stringify({ name: 'blumfeld', engines, scripts: { ...scripts, build } }));
-    for (const path of ['clients/check-node.cjs', 'packaging/prepare.ts']) copyFileSync(path, join(checkout, path));
+    for (const path of ['clients/check-node.cjs', 'packaging/prepare.mjs']) copyFileSync(path, join(checkout, path));
     symlinkSync(resolve('node_modules/.bin'), join(checkout, 'node_modules/.bin'));
     mkdirSync(program);
     writeFileSync(join(program, 'package.json'), '{}');
@@ -103,8 +103,33 @@ describe('the npm package', function () {
 
     rmSync(join(checkout, 'built'));
     writeFileSync(join(checkout, 'build/bin/main.cjs'), '');
-    execFileSync(process.execPath, ['build/prepare.mjs'], { cwd: checkout });
+    execFileSync(process.execPath, ['packaging/prepare.mjs'], { cwd: checkout });
     expect(readdirSync(checkout)).to.include('built');
+  });
+
+  it('is packed in a fresh clone, which first gets its build tools', () => {
+    const clone = join(folder, 'clone');
+    const { scripts, engines } = JSON.parse(readFileSync('package.json', 'utf8'));
+    const files = {
+      'package.json': JSON.stringify({
+        name: 'blumfeld',
+        version: '1.0.0',
+        engines,
+        scripts: { prepare: scripts.prepare, build: 'compile' },
+        devDependencies: { compiler: 'file:compiler' },
+      }),
+      'compiler/package.json': JSON.stringify({ name: 'compiler', version: '1.0.0', bin: { compile: 'compile.js' } }),
+      'compiler/compile.js': "#!/usr/bin/env node\nrequire('node:fs').writeFileSync('built', '');",
+      'clients/check-node.cjs': readFileSync('clients/check-node.cjs'),
+      'packaging/prepare.mjs': readFileSync('packaging/prepare.mjs'),
+    };
+    for (const name of ['compiler', 'clients', 'packaging']) mkdirSync(join(clone, name), { recursive: true });
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(clone, name), text);
+    const npm = (...args: string[]) => execFileSync('npm', [...args, '--offline', '--silent'], { cwd: clone, encoding: 'utf8' });
+    npm('install', '--package-lock-only', '--ignore-scripts');
+
+    expect(npm('pack', '--dry-run')).to.equal('blumfeld-1.0.0.tgz\n');
+    expect(readdirSync(clone)).to.include('built');
   });
 
   it('exports the same class Broker to require and import, and finds its worker thread', () => {

@@ -23,7 +23,7 @@ async function shareRecords(servers: readonly string[]): Promise<void> {
 }
 
 async function joinedBrokers(image: string): Promise<void> {
-  const text = partOf(readFileSync('docs/image.md', 'utf8'), /## Brokers with ZooKeeper.*?```yaml\n(.*?)```/s);
+  const text = partOf(readFileSync('docs/image.md', 'utf8'), /## Brokers with ZooKeeper.*?```yaml compose\n(.*?)```/s);
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-guide-'));
   const file = join(folder, 'compose.yaml');
   writeFileSync(file, text.replaceAll('image: blumfeld', `image: ${image}`));

@@ -27,7 +27,7 @@ interface Example {
 function examples(document: string): Example[] {
   const sections = document.split(/^## /m).slice(1);
   return sections.flatMap((section) => {
-    const blocks = [...section.matchAll(/^```(\w+)\n([\s\S]*?)^```$/gm)].map(([, kind = '', text = '']) => ({ kind, text }));
+    const blocks = [...section.matchAll(/^```(\w+).*\n([\s\S]*?)^```$/gm)].map(([, kind = '', text = '']) => ({ kind, text }));
     return blocks.some(({ kind }) => kind !== 'text') ? [{ name: section.split('\n', 1)[0] ?? '', blocks }] : [];
   });
 }

@@ -64,7 +64,7 @@ const MODULE = `<project><modelVersion>4.0.0</modelVersion><artifactId>service</
 const PYPROJECT = `[project]
 name = "orders"
 version = "1"
-requires-python = ">=3.15"
+requires-python = ">=3.13"
 dependencies = ["pytest", "confluent-kafka"]
 `;
 

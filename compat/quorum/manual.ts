@@ -18,7 +18,7 @@ const ADDRESS_PATTERN = /\b(?:broker|controller)-\d:\d+/g;
 export function readBlocks(heading: string, count: number): readonly string[] {
   const sections = readFileSync(PAGE, 'utf8').split(/^##+ /m);
   const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? '';
-  const blocks = [...section.matchAll(/```text\n([^`]*)```/g)].map(([, block = '']) => block);
+  const blocks = [...section.matchAll(/```\w.*\n([^`]*)```/g)].map(([, block = '']) => block);
   if (blocks.length !== count) throw new Error(`${PAGE} has no section "${heading}" with ${count} blocks`);
   return blocks;
 }

@@ -27,7 +27,7 @@ const PATTERN_BY_KIND: Readonly<Record<string, RegExp>> = {
 
 /** A call in a block of JavaScript, such as `broker.reset()`. */
 const METHOD_PATTERN = /\b(?:broker|cluster)(?:\.faults|\.time)?\.(\w+)\(/g;
-const JAVASCRIPT_BLOCK_PATTERN = /^```[jt]s\n[^]*?^```$/gm;
+const JAVASCRIPT_BLOCK_PATTERN = /^```[jt]s\b[^]*?^```$/gm;
 
 const findAll = (text: string, pattern: RegExp): string[] => [
   ...new Set(Array.from(text.matchAll(pattern), ([, name = '']) => name)),

@@ -8,20 +8,14 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { archiveOf, type ContainerConfig, type ImageOf } from './archive.ts';
-import { RELEASE } from '../../src/wire/generated/release.ts';
 import { type Architecture, keptLayer, type Layer, layerOf, USER } from './layer.ts';
 import { setLibraryPathToOwnFolder } from './library-path.ts';
 import { programFiles } from './program.ts';
 import { buildOn, USUAL_BASE } from './public-base.ts';
 import { NODE_RELEASE, nodeExecutable, nodeLicense, withoutSymbols } from './runtime.ts';
+import { NAME, NAME_WITH_VERSION } from './names.ts';
 import { downloadAvailableSystems, downloadBothSystems, type System } from './systems.ts';
 
-const NAME = 'blumfeld:latest';
-/**
- * Testcontainers modules compare the tag with versions of Confluent's image. So the tag is the version of the Confluent image
- * that contains the same release of Apache Kafka. For example, Confluent 8.4 contains Apache Kafka 4.4.
- */
-const NAME_WITH_VERSION = `blumfeld:${RELEASE.replace(/^\d+/, (major) => String(Number(major) + 4))}.0`;
 const FOLDER = resolve('build/image');
 const PLATFORMS: Readonly<Record<Architecture, string>> = { amd64: 'linux-x64', arm64: 'linux-arm64' };
 const own: Architecture = process.arch === 'arm64' ? 'arm64' : 'amd64';

@@ -70,7 +70,7 @@ describe('the file of a profile', () => {
 
   it('opens as the manual shows it', () => {
     const page = readFileSync('docs/reference/profile.md', 'utf8');
-    const [, example = ''] = /```jsonc\n([^`]*)/.exec(page) ?? [];
+    const [, example = ''] = /```jsonc profile\n([^`]*)/.exec(page) ?? [];
     expect(parsed(example).acls?.[0]).to.include({ patternType: 'LITERAL', permissionType: 'ALLOW', host: '*' });
     expect(() => parsed(example.replace('policy', 'polcy'))).to.throw(`p.json${/^production\.json(:5:.*)/m.exec(page)?.[1]}`);
   });

@@ -6,6 +6,8 @@ export interface Example {
   /** The file and line of the code block, for example `README.md:39`. */
   readonly place: string;
   readonly language: string;
+  /** The word after the language, which says how the block is checked. It is empty for a block that the tests run. */
+  readonly kind: string;
   readonly text: string;
 }
 
@@ -37,11 +39,16 @@ export const readReferencePages = (): ReadonlyMap<string, string> =>
   );
 
 export function parseExamples(path: string, document: string): Example[] {
-  return [...document.matchAll(/^```(\w*)\n([\s\S]*?)^```$/gm)].map(({ index, 1: language = '', 2: text = '' }) => ({
+  const blocks = document.matchAll(/^( *)```(\w*) ?(.*)\n([^]*?)^\1```$/gm);
+  return [...blocks].map(({ index, 1: indent = '', 2: language = '', 3: kind = '', 4: text = '' }) => ({
     place: `${path}:${document.slice(0, index).split('\n').length}`,
     language,
-    text,
+    kind,
+    text: text.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
   }));
 }
+
+/** Whether `test/examples.system.test.ts` runs the block. */
+export const isRunByTests = ({ language, kind }: Example): boolean => kind === '' && ['sh', 'js', 'ts'].includes(language);
 
 export const examplesIn = (path: string): Example[] => parseExamples(path, readManualPage(path, MANUAL_COMMIT));

@@ -28,8 +28,12 @@ const isDescribed = (fact: ConfigFact): boolean => describeConfigEffect(fact) !=
 const TOPIC_ROWS = TOPIC_CONFIGS.filter(isDescribed);
 const GROUP_ROWS = GROUP_CONFIGS.filter((fact) => isDescribed(fact) && fact.internal !== true);
 
+/** The settings of the broker that limit a config of groups. */
+const listLimits = ({ name }: ConfigFact): ConfigFact[] =>
+  BROKER_CONFIGS.filter((fact) => describeConfigEffect(fact)?.endsWith(`value that a group can have for ${name}.`));
+
 function brokerTable(): string {
-  const fallbacks = new Set([...TOPIC_ROWS, ...GROUP_ROWS].flatMap(listFallbacks));
+  const fallbacks = new Set([...[...TOPIC_ROWS, ...GROUP_ROWS].flatMap(listFallbacks), ...GROUP_ROWS.flatMap(listLimits)]);
   const rows = BROKER_CONFIGS.flatMap((fact) => {
     const effect = describeConfigEffect(fact);
     if (effect === undefined || fact.internal === true || fallbacks.has(fact)) return [];
@@ -40,8 +44,9 @@ function brokerTable(): string {
 
 function formatConfigTable(facts: readonly ConfigFact[], subjects: string, findDefault: (fact: ConfigFact) => string): string {
   const rows = facts.map((fact) => {
-    const fallbacks = listFallbacks(fact).map(nameOf).join(', ');
-    return `| ${code(fact.name)} | ${findDefault(fact)} | ${fallbacks} | ${escaped(describeConfigEffect(fact) ?? '')} |`;
+    const limits = listLimits(fact).map((limit) => `${nameOf(limit)} (${defaultOf(limit)})`);
+    const settings = [...listFallbacks(fact).map(nameOf), ...limits].join(', ');
+    return `| ${code(fact.name)} | ${findDefault(fact)} | ${settings} | ${escaped(describeConfigEffect(fact) ?? '')} |`;
   });
   return [`| config | default | for all ${subjects} | what it does |`, '|---|---|---|---|', ...rows].join('\n');
 }

@@ -3,20 +3,20 @@ description: Installs the languages and programs that compat/ needs.
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v6
+    - uses: actions/setup-node@v7
       with:
         node-version: 26
-    - uses: actions/setup-java@v5
+    - uses: actions/setup-java@v6
       with:
         distribution: temurin
         java-version: 25
-    - uses: actions/setup-python@v6
+    - uses: actions/setup-python@v7
       with:
         # The last one is the default. The first is for libraries that have no build for it.
         python-version: |
           3.14
           3.15
-    - uses: actions/setup-go@v6
+    - uses: actions/setup-go@v7
       with:
         go-version-file: compat/go/go.mod
         cache: false

@@ -10,7 +10,7 @@ def test_examples_work(pytester: pytest.Pytester) -> None:
     root = Path(__file__).parents[3]
     pages = [root / "clients/python/README.md", root / "docs/reference/python.md"]
     text = "".join(page.read_text(encoding="utf-8") for page in pages)
-    examples = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
+    examples = re.findall(r"```python[^\n]*\n(.*?)```", text, re.DOTALL)
     pytester.makepyfile(**{f"test_{number}": example for number, example in enumerate(examples)})
     # The example without pytest runs when pytest imports it.
     pytester.runpytest_subprocess().assert_outcomes(passed=6)
