@@ -12,8 +12,23 @@ import { transformSync } from 'esbuild';
 import { freePort } from '../compat/free-port.ts';
 import { Broker } from '../src/library/broker.ts';
 import { killDetachedBrokers } from './support/detached-brokers.ts';
-import { installPackage, PREPARATIONS, PROJECT_PARTS, REMOTE_ADDRESS, startRemote, writeProject } from './support/example-project.ts';
-import { type Example, examplesIn, isRunByTests, listManualPages, MANUAL_COMMIT, parseExamples, readManualPage } from './support/examples.ts';
+import {
+  installPackage,
+  PREPARATIONS,
+  PROJECT_PARTS,
+  REMOTE_ADDRESS,
+  startRemote,
+  writeProject,
+} from './support/example-project.ts';
+import {
+  type Example,
+  examplesIn,
+  isRunByTests,
+  listManualPages,
+  MANUAL_COMMIT,
+  parseExamples,
+  readManualPage,
+} from './support/examples.ts';
 import { exampleWith, MISTAKES } from './support/mistakes.ts';
 import { endsWithThis } from './support/own-children.ts';
 import { ask } from './support/one-question.ts';
@@ -172,7 +187,9 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
 
     const hasOwnBroker = /blumfeld (?:start|cluster)|^make /m.test(there);
     if (!hasOwnBroker) await run(PREPARATIONS[place.replace(/:\d+$/, '')] ?? 'blumfeld start -d', folder);
-    const output = await run(`${MAKE}\n${there}`, folder, GOES_ON.find(([part]) => part.test(text))?.[1], () => checkAdvertised(there));
+    const output = await run(`${MAKE}\n${there}`, folder, GOES_ON.find(([part]) => part.test(text))?.[1], () =>
+      checkAdvertised(there),
+    );
     if (!hasOwnBroker) expect(await run('blumfeld stop', folder), output).to.match(/^Stopped the /m);
   }
 

@@ -40,7 +40,7 @@ describe('The code blocks of the manual', function () {
     ['yaml workflow', '- uses: actions/setup-java@v6', 'java-version'],
   ])
     it(`refuse this block of ${opening}: ${text}`, () => {
-      const [block] = parseExamples('docs/new.md', `\`\`\`${opening}\n${text}\n\`\`\`\n`);
-      expect(() => checkBlock(block)).to.throw(mistake);
+      const blocks = parseExamples('docs/new.md', `\`\`\`${opening}\n${text}\n\`\`\`\n`);
+      expect(() => blocks.forEach(checkBlock)).to.throw(mistake);
     });
 });

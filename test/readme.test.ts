@@ -24,7 +24,8 @@ function hasItsTables(path: string, withTables: (document: string) => string): v
 
 describe('docs/', () => {
   it('lists the flags that the commands declare', () => {
-    for (const [name, text] of withCommandFlags(readReferencePages(), commands)) hasItsTables(`docs/reference/${name}`, () => text);
+    for (const [name, text] of withCommandFlags(readReferencePages(), commands))
+      hasItsTables(`docs/reference/${name}`, () => text);
   });
 
   it('lists the broker’s metrics in metrics.md', () => hasItsTables('docs/reference/metrics.md', withMetrics));

@@ -27,6 +27,7 @@ const ARCHIVES_WITH_SCHEMAS = [
   'released-1.5.0',
   'released-1.6.0',
   'released-2.0.0',
+  'released-3.0.0',
 ];
 
 describe('A data directory of an earlier release', () => {
@@ -77,6 +78,7 @@ describe('A data directory of an earlier release', () => {
     ['released-1.5.0', 'data'],
     ['released-1.6.0', 'data'],
     ['released-2.0.0', 'data'],
+    ['released-3.0.0', 'data'],
   ] as const) {
     it(`can be opened without data loss, and again after a clean shutdown: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), path);

@@ -111,7 +111,9 @@ function findChainedMethods(text: string): string[] {
 }
 
 const checkJava: Check = (text) =>
-  checkNames(findAll(text, /\b\w*Blumfeld\w*/g), 'classes', (name) => existsSync(`clients/java/src/main/java/io/blumfeld/${name}.java`)) +
+  checkNames(findAll(text, /\b\w*Blumfeld\w*/g), 'classes', (name) =>
+    existsSync(`clients/java/src/main/java/io/blumfeld/${name}.java`),
+  ) +
   checkNames([...findChainedMethods(text), ...findAll(text, /(?<![\w."])kafka(?:\.|::)(\w+)[()]/g)], 'methods', (name) =>
     new RegExp(`public [^=;(]* ${name}\\(`).test(JAVA_SOURCE),
   );
@@ -121,9 +123,16 @@ const checkJavaScript: Check = (text) => {
   const declarations = read('test/fixtures/library.d.ts');
   const importCounts = [...text.matchAll(/import \{ (.*) \} from 'blumfeld\/(.*)'/g)].map(([, names = '', runner]) => {
     expect(manifest.exports).to.have.property(`./${runner}`);
-    return checkNames(names.split(', '), 'exports', (name) => new RegExp(`\\b${name}\\b`).test(read(`build/bin/runners/${runner}.d.cts`)));
+    return checkNames(names.split(', '), 'exports', (name) =>
+      new RegExp(`\\b${name}\\b`).test(read(`build/bin/runners/${runner}.d.cts`)),
+    );
   });
-  return sum(importCounts) + checkNames(findAll(text, /\bbroker\.(\w+)\(/g), 'methods', (name) => declarations.includes(` ${name}(`));
+  return (
+    sum(importCounts) +
+    checkNames(findAll(text, /\bbroker\.(\w+)\(/g), 'methods', (name) =>
+      new RegExp(`^\\s+(?:readonly )?${name}[(<:]`, 'm').test(declarations),
+    )
+  );
 };
 
 const isBrokerSetting = (key: string): boolean =>

@@ -55,5 +55,9 @@ function formatConfigTable(facts: readonly ConfigFact[], subjects: string, findD
 export function withSettings(document: string): string {
   const withBroker = withPart(document, 'broker', brokerTable());
   const withTopic = withPart(withBroker, 'topic', formatConfigTable(TOPIC_ROWS, 'topics', defaultOf));
-  return withPart(withTopic, 'group', formatConfigTable(GROUP_ROWS, 'groups', (fact) => defaultOf(listFallbacks(fact)[0] ?? fact)));
+  return withPart(
+    withTopic,
+    'group',
+    formatConfigTable(GROUP_ROWS, 'groups', (fact) => defaultOf(listFallbacks(fact)[0] ?? fact)),
+  );
 }

@@ -1,7 +1,8 @@
 /** `blumfeld --help`, which has to fit one screen. */
 import { formatUserManualLocation } from '../manual.ts';
 
-export const formatMainHelp = (): string => `A Kafka broker for development and tests. For the first day:
+export const formatMainHelp =
+  (): string => `A Kafka broker for development and tests. For the first day:
 
   blumfeld init             writes blumfeld.json: port, topics and settings
   blumfeld start            runs a broker, with a console for the browser

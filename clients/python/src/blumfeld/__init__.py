@@ -31,7 +31,7 @@ __all__ = [
     "NeedsBlumfeldError",
     "WaitTimeoutError",
 ]
-__version__ = "2.0.0"
+__version__ = "3.0.0"
 
 
 def _uses_other_kafka() -> bool:
