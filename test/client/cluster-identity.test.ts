@@ -1,87 +1,64 @@
 import { expect } from 'chai';
-import { freePort } from '../../compat/free-port.ts';
-import { createKafkaClient, loadClientConfig } from '../../src/cli/client/client-config.ts';
-import type { ClientConfig } from '../../src/client/kafka-client.ts';
-import { Broker } from '../../src/library/broker.ts';
-import { AnsweringRelay } from '../support/answering-relay.ts';
-import { eventually } from '../support/kafkajs.ts';
-import { address } from '../support/plain-client.ts';
+import { ClusterIdentity, type IdentityConfig } from '../../src/client/cluster-identity.ts';
 
-const NO_TOPICS = { topics: [], allowAutoTopicCreation: false };
-
-function connect(servers: string, config: Partial<ClientConfig> = {}) {
-  const client = createKafkaClient({ ...loadClientConfig({ servers, file: undefined }, {}), ...config });
-  return Object.assign(client, {
-    /** Resolves with the id of the cluster that broker 1 belongs to, or with the error's message. */
-    askBroker: () =>
-      client.sendToBroker(1, 'metadata', NO_TOPICS).then(
-        ({ clusterId }) => clusterId,
-        (error: Error) => error.message,
-      ),
-    [Symbol.dispose]: () => client.close(),
+/** `steps` records each request. The bootstrap servers answer with `bootstrapId`. */
+function createIdentity(config: IdentityConfig, firstId: string | null | undefined, bootstrapId = firstId) {
+  const steps: string[] = [];
+  const identity = new ClusterIdentity(config, 'first:9092', async () => {
+    steps.push('bootstrap');
+    identity.learn(bootstrapId ?? null);
   });
+  if (firstId !== undefined) identity.learn(firstId);
+
+  const connect = async (isBootstrapServer: boolean, id: string | null) => {
+    const fetchClusterId = async () => {
+      steps.push('id');
+      return id;
+    };
+    await identity
+      .verify({ address: 'other:9092', isBootstrapServer, fetchClusterId })
+      .catch((error) => steps.push(error.message));
+    return steps.join(', ');
+  };
+  return { identity, connect };
 }
 
-const startAdvertising = async (advertised: string): Promise<{ broker: Broker; servers: string }> => {
-  const port = await freePort();
-  const broker = await Broker.start({ port, settings: { 'advertised.listeners': `PLAINTEXT://${advertised}` } });
-  return { broker, servers: `127.0.0.1:${port}` };
-};
+describe('the identity of a cluster', () => {
+  const STAYS = { staysWithFirstCluster: true };
+  const ALLOWS_A = { allowedClusters: { ids: ['a'], reason: 'only a is allowed' } };
 
-describe("the cluster of a client's connections", () => {
-  it('is not left for another one at an advertised address', async () => {
-    await using local = await Broker.start({ port: 0 });
-    const { broker, servers } = await startAdvertising(local.bootstrapServers);
-    await using remote = broker;
-
-    const expected = `the cluster on ${servers} (id ${remote.clusterId}) advertises ${local.bootstrapServers}, but the broker there has id ${local.clusterId}`;
-    using client = connect(servers);
-    expect(await client.askBroker()).to.include(`${local.bootstrapServers} leads to another cluster: ${expected}`);
-
-    // FindCoordinator names an address before the client has seen any Metadata.
-    using groupClient = connect(servers);
-    const deletion = groupClient.sendToCoordinator('billing', 'deleteGroups', { groupsNames: ['billing'] });
-    expect(await deletion.catch((error: Error) => error.message)).to.include(expected);
+  it('reports only an id that replaces another', () => {
+    const learn = (config: IdentityConfig) => {
+      const { identity } = createIdentity(config, undefined);
+      return ['a', 'a', 'b', 'b'].map((id) => identity.learn(id));
+    };
+    expect(learn({})).to.deep.equal([false, false, true, false]);
+    expect(learn(STAYS)).to.deep.equal([false, false, false, false]);
   });
 
-  for (const [what, isSame] of [
-    ['also has no id', true],
-    ['has an id', false],
-  ] as const) {
-    it(`may have no id, and ${isSame ? 'includes' : 'excludes'} an advertised broker that ${what}`, async () => {
-      await using broker = await Broker.start({ port: 0 });
-      const startWithoutId = (advertised: string) =>
-        AnsweringRelay.start(
-          { metadata: () => ({ brokers: [{ nodeId: 1, ...address(advertised) }], topics: [], clusterId: null }) },
-          address(broker.bootstrapServers),
-        );
-      const other = await startWithoutId(broker.bootstrapServers);
-      const bootstrap = await startWithoutId(isSame ? other.address : broker.bootstrapServers);
-
-      const client = connect(bootstrap.address);
-      const answer = await client.askBroker();
-      client.close();
-      await Promise.all([other.stop(), bootstrap.stop()]);
-      if (isSame) expect(answer).to.equal(null);
-      else expect(answer).to.include('(no id) advertises');
+  const BOOTSTRAP_SERVERS: [config: IdentityConfig, firstId: string | undefined, id: string | null, expected: RegExp][] = [
+    [{}, 'a', 'b', /^$/],
+    [STAYS, undefined, 'b', /^$/],
+    [STAYS, 'a', 'a', /^id$/],
+    [STAYS, 'a', 'b', /it has id b, and this command began with the cluster with id a/],
+    [STAYS, 'a', null, /it has no id,/],
+    [ALLOWS_A, undefined, 'a', /^id$/],
+    [ALLOWS_A, undefined, 'b', /only a is allowed/],
+    [ALLOWS_A, undefined, null, /only a is allowed/],
+  ];
+  for (const [config, firstId, id, expected] of BOOTSTRAP_SERVERS)
+    it(`judges a bootstrap server with ${id} after ${firstId}, with ${JSON.stringify(config)}`, async () => {
+      expect(await createIdentity(config, firstId).connect(true, id)).to.match(expected);
     });
-  }
 
-  for (const host of ['127.0.0.1', 'localhost']) {
-    it(`is a fresh one on the same port of ${host}, unless the client stays with the first`, async () => {
-      const port = await freePort();
-      using following = connect(`${host}:${port}`);
-      using staying = connect(`${host}:${port}`, { staysWithFirstCluster: true });
-
-      await using first = await Broker.start({ port });
-      expect([await following.askBroker(), await staying.askBroker()]).to.deep.equal([first.clusterId, first.clusterId]);
-      await first.stop();
-
-      await using second = await Broker.start({ port });
-      // A broker that is shutting down still responds for a moment.
-      const askAfterFirst = (client: typeof staying) => eventually(client.askBroker, (id) => id !== first.clusterId);
-      expect(await askAfterFirst(following)).to.equal(second.clusterId);
-      expect(await askAfterFirst(staying)).to.include(`this command began with the cluster with id ${first.clusterId}`);
+  const ADVERTISED: [config: IdentityConfig, bootstrapId: string, id: string, expected: RegExp][] = [
+    [{}, 'a', 'a', /^id$/],
+    [{}, 'b', 'b', /^id, bootstrap$/],
+    [{}, 'a', 'b', /first:9092 \(id a\) advertises other:9092, but the broker there has id b/],
+    [STAYS, 'b', 'b', /\(id a\) advertises other:9092/],
+  ];
+  for (const [config, bootstrapId, id, expected] of ADVERTISED)
+    it(`judges an advertised broker with ${id} while the bootstrap servers have ${bootstrapId}, with ${JSON.stringify(config)}`, async () => {
+      expect(await createIdentity(config, 'a', bootstrapId).connect(false, id)).to.match(expected);
     });
-  }
 });

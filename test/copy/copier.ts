@@ -52,6 +52,7 @@ export async function createCopier(flags: Flags, encodings: { key?: Encoding; va
     const headerList = Object.entries(headers).map(([name, data]) => ({ key: name, value: toBytes(data) }));
     const record = { offset: 0, timestamp: 0, key: toBytes(key), value: toBytes(value), headers: headerList };
     const { copy, masked } = await copier.copyRecord({ topic: 't', partition: PARTITION, record });
-    return { ...copy, leftOutPaths: masked?.findings.leftOutPaths };
+    const namedPaths = Array.from(masked?.findings.namedPlaces ?? [], ({ path }) => path);
+    return { ...copy, leftOutPaths: masked?.findings.leftOutPaths, namedPaths, keyOutcome: masked?.keyOutcome };
   };
 }
