@@ -109,7 +109,10 @@ describe('the npm package', function () {
 
   it('is packed in a fresh clone, which first gets its build tools', () => {
     const clone = join(folder, 'clone');
-    const { scripts, engines } = JSON.parse(readFileSync('package.json', 'utf8'));
+    const { scripts, engines } = JSON.parse(readFileSync('package.json', 'utf8')) as {
+      scripts: { prepare: string };
+      engines: object;
+    };
     const files = {
       'package.json': JSON.stringify({
         name: 'blumfeld',

@@ -176,7 +176,8 @@ describe('The deletion of a data directory', () => {
   });
 
   it('refuses a link, unless it leads nowhere', () => {
-    const [link, deadLink] = [join(data, '../link'), join(data, '../dead')];
+    const link = join(data, '../link');
+    const deadLink = join(data, '../dead');
     symlinkSync(data, link);
     symlinkSync(join(data, '../missing'), deadLink);
 

@@ -17,7 +17,7 @@ function createIdentity(config: IdentityConfig, firstId: string | null | undefin
     };
     await identity
       .verify({ address: 'other:9092', isBootstrapServer, fetchClusterId })
-      .catch((error) => steps.push(error.message));
+      .catch((error: Error) => steps.push(error.message));
     return steps.join(', ');
   };
   return { identity, connect };

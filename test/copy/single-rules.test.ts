@@ -117,7 +117,7 @@ describe('a single rule of the masks', () => {
 
   describe('in an envelope of Kafka Connect', () => {
     const copyPayload = async (flags: Flags, schema: object, payload: unknown) =>
-      JSON.parse((await copyValue(flags, json({ schema, payload }))).text ?? '').payload;
+      (JSON.parse((await copyValue(flags, json({ schema, payload }))).text ?? '') as { payload: unknown }).payload;
     const MAP = struct(field('m', 'map', { keys: { type: 'int32' }, values: STRING }));
 
     it('prints a hidden envelope again, even if nothing in it changes', async () => {

@@ -26,7 +26,7 @@ function printPseudonym(shape: ValueShape, value: Scalar): string | undefined {
 }
 
 /** The digits that a text gets, and so each wide number with that text. */
-const digitsOf = (text: string) => JSON.parse(printPseudonym(TEXT_SHAPE, text) ?? '');
+const digitsOf = (text: string) => JSON.parse(printPseudonym(TEXT_SHAPE, text) ?? '') as string;
 
 describe('the pseudonym of a type', () => {
   const SMALL_INTEGER = buildIntegerShape([0n, 9n]);
@@ -85,7 +85,7 @@ describe('the pseudonym of a type', () => {
 
   it("is a number for Avro's decimal, and bytes for Connect's", () => {
     const asNumber = Number(printPseudonym(buildDecimalShape(2, 0, 'latin1'), number('7')));
-    const asBytes = JSON.parse(printPseudonym(buildDecimalShape(2, 0, 'base64'), 'Bw==') ?? '');
+    const asBytes = JSON.parse(printPseudonym(buildDecimalShape(2, 0, 'base64'), 'Bw==') ?? '') as string;
     const bytes = Buffer.from(asBytes, 'base64');
     expect(bytes.readIntBE(0, bytes.length)).to.equal(asNumber);
   });

@@ -87,14 +87,16 @@ describe('The guard of a restart', () => {
   });
 
   it('takes an edit of a file that is still given as intended, but not the same line in another file', () => {
-    const [file, other] = [createFile('a.properties'), createFile('b.properties')];
+    const file = createFile('a.properties');
+    const other = createFile('b.properties');
     const last = recordOf({ retentionMs: 5 }, { files: [file], inputs: [{ ...DAY, file }] });
     const starts = [{}, { files: [file] }, { projectFile: file }, { files: [other], inputs: [{ ...DAY, file: other }] }];
     expect(starts.map((start) => isRefused(last, recordOf({}, start)))).to.deep.equal([true, false, false, true]);
   });
 
   it('follows the files of a renamed project, unless the former ones are still given', () => {
-    const [former, file] = ['/former/blumfeld.json', createFile('blumfeld.json')];
+    const former = '/former/blumfeld.json';
+    const file = createFile('blumfeld.json');
     const last = recordOf({ login: 2 }, { projectFile: former, inputs: [{ ...USER, file: former }] });
     const withPath = { ...last, dataDir: '/former/data' };
 
@@ -109,7 +111,8 @@ describe('The guard of a restart', () => {
 
   it("does not take another project's file for a moved one while the former exists", () => {
     mkdirSync(join(folder, 'other'));
-    const [former, file] = [createFile('other/blumfeld.json'), createFile('blumfeld.json')];
+    const former = createFile('other/blumfeld.json');
+    const file = createFile('blumfeld.json');
     const last = recordOf({ login: 2 }, { projectFile: former, inputs: [{ ...USER, file: former }] });
     expect(isRefused(last, recordOf({}, { projectFile: file }))).to.equal(true);
   });

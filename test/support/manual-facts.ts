@@ -1,4 +1,7 @@
-/** Compares a code block of the manual with the package's own facts. Each check throws at a mistake, and counts what it has compared. */
+/**
+ * Compares a code block of the manual with the package's own facts.
+ * Each check throws at a mistake, and counts what it has compared.
+ */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
