@@ -51,7 +51,7 @@ describe('docs/', () => {
     const commands = await loadAllCommands();
     const headingPattern = /(?<=^##? blumfeld )[a-z][a-z-]+/gm;
     const pages = [...readReferencePages()].filter(([, text]) => text.match(headingPattern) !== null);
-    expect(pages.flatMap(([, text]) => text.match(headingPattern))).to.have.members([...commands.keys()]);
+    expect(pages.flatMap(([, text]) => text.match(headingPattern))).to.have.members(['completion', ...commands.keys()]);
     expect(pages.filter(([, text]) => text.trim().split(/\s+/).length > 2000).map(([name]) => name)).to.deep.equal([]);
 
     const toolFlags = Object.values(TOOL_FLAGS).flatMap(({ options }) => listSupportedOptions(options));

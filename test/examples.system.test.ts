@@ -1,6 +1,7 @@
 /**
  * Runs the examples of the README and docs/ that need only Node.js. Only the addresses are changed.
- * `manual-blocks.system.test.ts` checks the others. `compat/run released examples` runs this file with the manual of the last release.
+ * `manual-blocks.system.test.ts` checks the others.
+ * `compat/run released examples` runs this file with the manual of the last release.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
