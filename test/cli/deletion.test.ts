@@ -13,10 +13,15 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { expect } from 'chai';
 import { listFolder } from '../../packaging/folders.ts';
+import { deleteBrokerFiles } from '../../src/cli/background/broker-files.ts';
 import { deleteData, mayBeOfApacheKafka, refuseLinkedDirectories } from '../../src/cli/background/deletion.ts';
+import { readState } from '../../src/cli/background/occupant.ts';
 import { Broker } from '../../src/library/broker.ts';
+import { StorageFailure } from '../../src/world/files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { PlainClient } from '../support/plain-client.ts';
 
 const SEGMENT = '00000000000000000000.log';
@@ -43,6 +48,14 @@ describe('The deletion of a data directory', () => {
     cpSync(template, data, { recursive: true });
   });
 
+  // Each deletion waits for the end of its command's process.
+  let formerListeners: unknown[];
+  beforeEach(() => (formerListeners = process.listeners('exit')));
+  afterEach(() => {
+    mock.reset();
+    for (const listener of process.listeners('exit')) if (!formerListeners.includes(listener)) process.off('exit', listener);
+  });
+
   const inData = (name: string) => join(data, name);
   const copy = (from: string, to: string) => cpSync(inData(from), inData(to), { recursive: true });
   const restoreGone = (name: string) => cpSync(join(root, 'gone-0'), inData(name), { recursive: true });
@@ -51,6 +64,13 @@ describe('The deletion of a data directory', () => {
   function write(name: string, text = 'mine') {
     mkdirSync(join(inData(name), '..'), { recursive: true });
     writeFileSync(inData(name), text);
+  }
+
+  const dropCheckpoint = () => rmSync(inData('recovery-point-offset-checkpoint'));
+
+  function failLock(error: Error) {
+    mock.reset();
+    mock.method(NodeFiles.prototype, 'lock', () => Promise.reject(error));
   }
 
   function makeStray(name: string) {
@@ -69,6 +89,14 @@ describe('The deletion of a data directory', () => {
     ['a file with the name of a partition', () => write('notes-1'), ['notes-1']],
     ['a folder with the name of a partition', () => write('2024-01/notes.txt'), ['2024-01']],
     ['an empty folder', () => mkdirSync(inData('notes')), ['notes']],
+    ['an empty folder with the name of a month', () => mkdirSync(inData('2024-01')), ['2024-01']],
+    ["the user's key", () => write('tls-ca.key'), ['tls-ca.key']],
+    ["a partition's file with a name of the metadata log", () => write('orders-0/quorum-state'), ['orders-0']],
+    [
+      "a copy in a controller's folder",
+      () => [cpSync(template, inData('controller'), { recursive: true }), copy('orders-0', 'controller/copy-0')],
+      ['controller'],
+    ],
     ['the empty folder of a new partition', () => mkdirSync(inData('orders-2')), []],
     ['a copy of a segment', () => copy(`orders-0/${SEGMENT}`, `orders-0/${SEGMENT}.bak`), ['orders-0']],
     ['a folder with the name of a segment', () => write('orders-0/00000000000000000009.log/a'), ['orders-0']],
@@ -85,6 +113,11 @@ describe('The deletion of a data directory', () => {
       () => [rmSync(inData('orders-0'), { recursive: true }), restoreGone('orders-0')],
       [],
     ],
+    [
+      'such a folder that no checkpoint names',
+      () => [rmSync(inData('orders-0'), { recursive: true }), restoreGone('orders-0'), dropCheckpoint()],
+      [],
+    ],
     ['the folder of a deleted topic', () => restoreGone('gone-0'), []],
     ['a copy of a deleted topic', () => restoreGone('gone-backup-0'), ['gone-backup-0']],
     [
@@ -95,6 +128,7 @@ describe('The deletion of a data directory', () => {
     // Without intact metadata, nothing shows that a stray is the broker's.
     ['damaged metadata', () => [makeStray('orders-0'), damageMetadata()], [`orders-0${STRAY}`]],
     ['empty metadata', () => [makeStray('orders-0'), write(`__cluster_metadata-0/${SEGMENT}`, '')], [`orders-0${STRAY}`]],
+    ['empty metadata and no checkpoint', () => [write(`__cluster_metadata-0/${SEGMENT}`, ''), dropCheckpoint()], []],
     [
       'no metadata',
       () => [makeStray('orders-0'), rmSync(inData('__cluster_metadata-0'), { recursive: true })],
@@ -116,6 +150,76 @@ describe('The deletion of a data directory', () => {
     write('.gitkeep', '');
     await deleteData([data]);
     expect(readdirSync(data)).to.deep.equal(['.gitkeep']);
+  });
+
+  it("keeps the user's .gitignore without a word", async () => {
+    write('.gitignore');
+    expect(await deleteData([data])).to.deep.equal([`Deleted the data in ${data}`]);
+    expect(readdirSync(data)).to.deep.equal(['.gitignore']);
+  });
+
+  it('keeps no .gitignore for a file that the next start creates meanwhile', async () => {
+    function removeFolderIfEmpty(path: string) {
+      rmSync(path, { recursive: true });
+      write('blumfeld.log.lock', '');
+    }
+    await deleteBrokerFiles({ files: new NodeFiles(), knownTopics: undefined, removeFolderIfEmpty }, data);
+    expect(readdirSync(data)).to.deep.equal(['blumfeld.log.lock']);
+  });
+
+  it("judges a broker's first directory by the metadata in its second", async () => {
+    const first = join(data, '../first');
+    cpSync(inData('meta.properties'), join(first, 'meta.properties'));
+    cpSync(inData('orders-0'), join(first, 'copy-0'), { recursive: true });
+    await deleteData([first, data]);
+    expect(listFolder(first)).to.deep.equal(['copy-0']);
+  });
+
+  it("keeps what the user has in and beside the folders of a cluster's nodes", async () => {
+    const cluster = join(data, '../cluster');
+    cpSync(data, join(cluster, 'broker-1'), { recursive: true });
+    for (const path of ['broker-1/copy-0', 'broker-2/orders-0', 'broker-3/orders-0'])
+      cpSync(inData('orders-0'), join(cluster, path), { recursive: true });
+    writeFileSync(join(cluster, 'broker-1/notes.txt'), 'mine');
+    writeFileSync(join(cluster, 'broker-3.control'), '{"token":"a"}\n');
+    mkdirSync(join(cluster, 'orders-0'));
+    await deleteData([cluster]);
+
+    expect(listFolder(cluster)).to.have.members(['broker-1', 'broker-2', 'orders-0']);
+    expect(listFolder(join(cluster, 'broker-1'))).to.have.members(['.gitignore', 'copy-0', 'notes.txt']);
+    expect(listFolder(join(cluster, 'broker-2/orders-0'))).to.include(SEGMENT);
+  });
+
+  it('shows itself to other commands as a broker or a cluster that stops', async () => {
+    const cluster = join(data, '../cluster');
+    cpSync(data, join(cluster, 'broker-1'), { recursive: true });
+
+    const states = new Set<string>();
+    mock.method(NodeFiles.prototype, 'removeLater', (path: string) => {
+      for (const state of [readState(data), readState(cluster)]) if (state) states.add(`${state.kind} ${state.phase}`);
+      rmSync(path, { recursive: true });
+    });
+    await deleteData([data]);
+    expect([...states]).to.deep.equal(['broker stopping']);
+    await deleteData([cluster]);
+    expect([...states]).to.deep.equal(['broker stopping', 'cluster stopping']);
+  });
+
+  it('goes on without the lock only on a full disk, and only if no broker runs', async () => {
+    const diskFull = new StorageFailure('write', '.lock', 'ENOSPC');
+    const broker = await Broker.start({ port: 0, dataDir: data });
+    failLock(diskFull);
+    const refusal = await deleteData([data]).catch(String);
+    await broker.stop();
+    expect(refusal).to.include('is in use again');
+
+    for (const error of [new StorageFailure('write', '.lock', 'EIO'), Object.assign(new Error('a bug'), { code: 'ENOSPC' })]) {
+      failLock(error);
+      expect(await deleteData([data]).catch((thrown: unknown) => thrown)).to.equal(error);
+    }
+
+    failLock(diskFull);
+    expect(await deleteData([data])).to.deep.equal([`Deleted the data in ${data}`]);
   });
 
   it('names the kept folders that would hinder a start, and the snapshots', async () => {

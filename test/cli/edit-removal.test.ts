@@ -32,7 +32,7 @@ describe('The configs that an edit may take', () => {
 
   // The second partition of `orders` has a record that is ten hours old, and a new one.
   before(async () => {
-    broker = await Broker.start({ port: 0, topics: { orders: 2, empty: 1 } });
+    broker = await Broker.start({ port: 0, topics: { orders: 2, empty: 1, cleared: 1 } });
     await broker.produce('orders', 'old', { partition: 1, timestamp: Date.now() - 10 * HOUR_MS });
     await broker.produce('orders', 'new', { partition: 1 });
     kafka = createKafkaClient(loadClientConfig({ servers: broker.bootstrapServers, file: undefined }, {}));
@@ -82,6 +82,13 @@ describe('The configs that an edit may take', () => {
 
   it('include all for a topic without records', async () => {
     expect(await listWithheld({}, { 'retention.ms': '0', 'retention.bytes': '0' }, 'empty')).to.deep.equal([]);
+  });
+
+  it('include a small size for a topic whose file has only deleted records', async () => {
+    await broker.produce('cleared', 'old');
+    const topics = [{ name: 'cleared', partitions: [{ partitionIndex: 0, offset: 1n }] }];
+    await kafka.sendToBroker(1, 'deleteRecords', { topics, timeoutMs: 10_000 });
+    expect(await listWithheld({}, { 'retention.bytes': '0' }, 'cleared')).to.deep.equal([]);
   });
 
   it('include the harmless part of an edit', async () => {

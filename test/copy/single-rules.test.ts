@@ -1,4 +1,5 @@
 /** Records for which one rule of the masks decides alone, so that no second rule can hide a broken one. */
+import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { parseMaskedFields } from '../../src/copy/masking/masked-field.ts';
 import { Place } from '../../src/copy/masking/places.ts';
@@ -38,6 +39,14 @@ describe('a single rule of the masks', () => {
     ['reads a hidden value as JSON', mask('value'), '12', '0'],
     ['prints a repeated member once, since a flag has seen only the last', mask('value.x'), '{"a": 1, "a": 2}', '{"a":2}'],
     ['keeps a repeated member that no flag can reach', except('value'), '{"a": 1, "a": 2}', '{"a": 1, "a": 2}'],
+    ['prints a repeated member once within a pseudonym', pseudonym('value'), '{"a": 1, "a": 2}', '{"#":#}'],
+    [
+      'keeps the bytes of JSON in a text in which nothing is hidden',
+      except('value'),
+      json({ a: '{"b": 1}' }),
+      json({ a: '{"b": 1}' }),
+    ],
+    ['masks JSON in a text', mask('value.a.b'), json({ a: '{"b": 1}' }), json({ a: '{"b":0}' })],
     ['gives JSON in a text one pseudonym', pseudonym('value.a'), json({ a: '{"b":1}' }), '{"a":"#"}'],
     ['hides JSON in a text as a whole', mask('value.a', 'value.b'), json({ a: '{"b":1}' }), '{"a":""}'],
     ['hides broken JSON that it need not read', except('value.a.b'), json({ a: '{"b":' }), '{"a":""}'],
@@ -68,6 +77,8 @@ describe('a single rule of the masks', () => {
     ['reads no hidden header as JSON', mask('header.h'), '12', ''],
     ['gives a header with JSON one pseudonym', pseudonym('header.h'), '{"a":1}', '#'],
     ['keeps a header of plain text, in which a mask finds no field', mask('header.h.a'), 'text', 'text'],
+    ['reaches a field of a header by its name', mask('value.a'), '{"a":1}', '{"a":0}'],
+    ['reaches an excepted field of a header', except('header.h.a'), '{"a":1,"b":2}', '{"a":1}'],
     ['keeps a header without a value', mask('value.a'), null, null],
     [
       'takes no header for an envelope',
@@ -244,6 +255,40 @@ describe('a single rule of the masks', () => {
       expect([toText(copy.key), copy.keyOutcome]).to.deep.equal([expected, outcome]);
     });
 
+  it('stops at a key that is excepted in only some of its records, as with a tombstone', async () => {
+    const copyRecord = await createCopier(except('value.id'));
+    for (const key of ['a', 'a']) await copyRecord({ key, value: '{"id":"a"}' });
+    expect(await copyRecord({ key: 'a' }).catch(String)).to.include('would become two keys');
+  });
+
+  it('accepts a readable value that is also a key which no flag names', async () => {
+    const copyRecord = await createCopier(except('value.b'));
+    const copy = await copyRecord({ key: ADDRESS, value: json({ b: `<${ADDRESS}>` }) });
+    expect([toText(copy.key), toText(copy.value)]).to.deep.equal(['#', json({ b: `<${ADDRESS}>` })]);
+  });
+
+  it('keeps the header that names the schema, although all other headers are left out', async () => {
+    const copyRecord = await createCopier(except('value.a'), { value: withSchema('JSON', objectOf({ a: STRING })) });
+    const { headers } = await copyRecord({ value: '{"a":"x"}', headers: { __value_schema_id: SCHEMA_ID, other: 'x' } });
+    expect(headers.map(([name, value]) => [String(name), value])).to.deep.equal([['__value_schema_id', SCHEMA_ID]]);
+  });
+
+  it('keeps the bytes of a format if only the name of a mask could reach into them, and looks for leaks there', async () => {
+    const copyRecord = await createCopier(mask('header.h'), { value: { format: { name: 'json', wrappers: ['gzip'] } } });
+    const bytes = gzipSync('{"a": 1}');
+    const withFileName = Buffer.concat([bytes.subarray(0, 10), Buffer.from(`${ADDRESS}\0`), bytes.subarray(10)]).fill(8, 3, 4);
+
+    expect((await copyRecord({ value: withFileName })).value).to.deep.equal(withFileName);
+    expect(await copyRecord({ value: withFileName, headers: { h: ADDRESS } }).catch(String)).to.include(
+      'still readable in value',
+    );
+  });
+
+  it('calls a key masked whose pseudonym is the key itself', async () => {
+    const schema = withSchema('AVRO', { type: 'fixed', name: 'Empty', size: 0 });
+    expect((await (await createCopier(pseudonym('key'), { key: schema }))({ key: SCHEMA_ID })).keyOutcome).to.equal('masked');
+  });
+
   const copyJsonFormat = async (flags: Flags, source: string) =>
     (await copyValue(flags, json(source).slice(1, -1), withSchema('JSON', {}))).text;
 
@@ -280,6 +325,11 @@ describe('a single rule of the masks', () => {
     const copyTwice = (text: string) => copyValue(mask('value.a'), json({ a: text, b: text })).then(() => 'copied', String);
     expect(await copyTwice('123456789')).to.equal('copied');
     expect(await copyTwice('1234567890')).to.include('still readable in value.b');
+  });
+
+  it('gives a value the same pseudonym in each release, so that copies with one key join', () => {
+    const pseudonyms = new Pseudonyms(Buffer.from('secret'));
+    expect([pseudonyms.toDigits('a'), pseudonyms.permute(1n, [0n, 65_535n])]).to.deep.equal(['4535438227154695', 59318n]);
   });
 
   it('permutes only the numbers of a range', () => {
