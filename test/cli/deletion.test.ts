@@ -83,6 +83,11 @@ describe('The deletion of a data directory', () => {
     writeFileSync(inData(`__cluster_metadata-0/${SEGMENT}`), bytes);
   }
 
+  function cutMetadata() {
+    const bytes = readFileSync(inData(`__cluster_metadata-0/${SEGMENT}`));
+    writeFileSync(inData(`__cluster_metadata-0/${SEGMENT}`), bytes.subarray(0, 12 + bytes.readInt32BE(8)));
+  }
+
   const cases: [title: string, change: () => unknown, kept: string[]][] = [
     ['nothing else', () => undefined, []],
     ['a file', () => write('notes.txt'), ['notes.txt']],
@@ -128,7 +133,7 @@ describe('The deletion of a data directory', () => {
     // Without intact metadata, nothing shows that a stray is the broker's.
     ['damaged metadata', () => [makeStray('orders-0'), damageMetadata()], [`orders-0${STRAY}`]],
     ['empty metadata', () => [makeStray('orders-0'), write(`__cluster_metadata-0/${SEGMENT}`, '')], [`orders-0${STRAY}`]],
-    ['empty metadata and no checkpoint', () => [write(`__cluster_metadata-0/${SEGMENT}`, ''), dropCheckpoint()], []],
+    ['only the first batch of its metadata', () => [cutMetadata(), dropCheckpoint()], []],
     [
       'no metadata',
       () => [makeStray('orders-0'), rmSync(inData('__cluster_metadata-0'), { recursive: true })],

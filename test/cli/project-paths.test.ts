@@ -1,9 +1,10 @@
 /** What the refusal of a path in `blumfeld.json` tells the user to do. */
-import { statSync } from 'node:fs';
+import { statSync, symlinkSync } from 'node:fs';
 import { expect } from 'chai';
 import { createLinkError, resolveInputPath } from '../../src/cli/project/paths.ts';
 import { describeCurrentProcess } from '../../src/world/node/node-claimant.ts';
 import { useProjectFolder } from '../support/project-folder.ts';
+import { needs } from '../support/skips.ts';
 
 describe('The advice for a path', () => {
   const { at, write } = useProjectFolder();
@@ -19,6 +20,13 @@ describe('The advice for a path', () => {
   it("in a folder of Git's offers no repository", () => {
     write('all/app/blumfeld.json');
     expect(resolve('git~1/config')).to.throw(/; name a file in it$/);
+  });
+
+  it('through a link out of the project offers no repository', function () {
+    needs(this, 'symbolic links', process.platform !== 'win32');
+    write('all/app/blumfeld.json');
+    symlinkSync(at('all/order.avsc'), at('all/app/link'));
+    expect(resolve('link')).to.throw(/; name a file in it$/);
   });
 
   it('outside a repository offers no second one, but the flag if there is one', () => {

@@ -33,9 +33,9 @@ describe('The record of a start', () => {
 
   it('has the flags that change the broker, and only the inputs of protections', async () => {
     const words = ['--data-dir', at('data'), '--host', '127.0.0.2', '--override', 'num.partitions=2', '--override', DAY_LINE];
-    const { flags, inputs } = await record(words, { topics: { orders: 1 } });
-    expect(flags).to.include(`--override ${DAY_LINE}`).and.include('--override num.partitions=2');
-    expect(flags.join()).not.to.match(/--data-dir|--topic/);
+    const { flags, inputs } = await record(words, { port: 1 });
+    expect(flags).to.include(`--override ${DAY_LINE}`).and.include('--host 127.0.0.2');
+    expect(flags.join()).not.to.match(/--data-dir|--port/);
     expect(inputs).to.deep.equal([DAY]);
   });
 

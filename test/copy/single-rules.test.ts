@@ -219,6 +219,7 @@ describe('a single rule of the masks', () => {
     ['a value without a constant', mask('value'), IMPOSSIBLE, 'x', 'no constant that is valid for value;'],
     ['a required field without one', mask('value.a'), required(IMPOSSIBLE), { a: 'x' }, 'no constant that is valid for value.a'],
     ['a pseudonym for the only value', pseudonym('value.a'), required({ const: 'k' }), { a: 'k' }, 'no pseudonym that is valid'],
+    ['an object that fits no choice', mask('value.a'), { anyOf: [STRING, { type: 'null' }] }, { a: 1 }, 'does not fit'],
     [
       'a pseudonym for a pattern',
       pseudonym('value.a'),
@@ -282,6 +283,12 @@ describe('a single rule of the masks', () => {
     expect(await copyRecord({ value: withFileName, headers: { h: ADDRESS } }).catch(String)).to.include(
       'still readable in value',
     );
+  });
+
+  it('takes the name of a declared field for no leak', async () => {
+    const copyRecord = await createCopier(mask('header.h'), { value: withSchema('JSON', objectOf({ customer_name: STRING })) });
+    const value = Buffer.concat([SCHEMA_ID, Buffer.from('{"customer_name":"a"}')]);
+    expect((await copyRecord({ value, headers: { h: 'customer_name' } })).value).to.deep.equal(value);
   });
 
   it('calls a key masked whose pseudonym is the key itself', async () => {

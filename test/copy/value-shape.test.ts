@@ -33,6 +33,8 @@ describe('the pseudonym of a type', () => {
 
   const WITHOUT_PSEUDONYM: [title: string, shape: ValueShape, value: Scalar][] = [
     ['an infinite float', FLOAT_SHAPE, 'Infinity'],
+    ['a float that is no number', FLOAT_SHAPE, 'NaN'],
+    ['a number that an enum with null lacks', buildEnumShape([null, number('1')]), number('2')],
     ['an integer outside its range', SMALL_INTEGER, number('10')],
     ['a fraction in an integer', buildIntegerShape(SHARED_RANGE), number('1.5')],
     ['an empty text in an integer', SMALL_INTEGER, ''],

@@ -1,5 +1,5 @@
 /** The guard of a restart, with records that are written by hand. Each case differs from an accepted one in one rule. */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -164,6 +164,15 @@ describe('The guard of a restart', () => {
       'port 2 (console) is no longer free, so this start has 1',
       'port 3 (registry) is no longer free, so this start has 4',
     ]);
+  });
+
+  it('does not write an unchanged record again', async () => {
+    const inodes: number[] = [];
+    for (const flags of [['a'], ['a'], ['b']]) {
+      await recordStart(dataDir, recordOf({}, { flags }), () => undefined);
+      inodes.push(statSync(join(dataDir, 'blumfeld.last-start')).ino);
+    }
+    expect([inodes[1] === inodes[0], inodes[2] === inodes[0]]).to.deep.equal([true, false]);
   });
 
   it("records a program's start once it has a protection", async () => {

@@ -5,7 +5,7 @@ import type { RecordCodec } from '../../registry/records/codec.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { Unmaskable, UnsafeCopy } from './errors.ts';
 import { LargeMap } from '../../basics/large-map.ts';
-import { isException, type MaskablePart, type MaskedField } from './masked-field.ts';
+import type { MaskablePart, MaskedField } from './masked-field.ts';
 import {
   decodeAnyBytes,
   MaskingFindings,
@@ -60,12 +60,10 @@ export interface MaskedRecord {
 export class RecordMasker {
   readonly #pseudonyms: Pseudonyms;
   readonly #roots: Readonly<Record<MaskablePart | 'exceptedKey', Place>>;
-  readonly #hidesByDefault: boolean;
   readonly #isExceptedByKey = new LargeMap<boolean>();
 
   constructor(fields: readonly MaskedField[], pseudonyms: Pseudonyms) {
     this.#pseudonyms = pseudonyms;
-    this.#hidesByDefault = fields.some(isException);
     this.#roots = {
       key: Place.createRoot('key', fields),
       value: Place.createRoot('value', fields),
@@ -116,7 +114,7 @@ export class RecordMasker {
     const keyOutcome = key === part.data ? 'unchanged' : 'masked';
 
     const unnamedTexts = findings.hiddenTexts.slice(hiddenCount).filter(([, { field }]) => !field);
-    if (!this.#hidesByDefault || unnamedTexts.length === 0) return { key, keyOutcome };
+    if (unnamedTexts.length === 0) return { key, keyOutcome };
 
     // A pseudonym beside its original would give away that pseudonym in all other places, too.
     const isExcepted = areAllExcepted(unnamedTexts, findings.readableTexts.slice(0, exceptedCount));
