@@ -85,7 +85,10 @@ describe('The deletion of a data directory', () => {
 
   function cutMetadata() {
     const bytes = readFileSync(inData(`__cluster_metadata-0/${SEGMENT}`));
-    writeFileSync(inData(`__cluster_metadata-0/${SEGMENT}`), bytes.subarray(0, 12 + bytes.readInt32BE(8)));
+    const skipBatch = (position: number) => position + 12 + bytes.readInt32BE(position + 8);
+    rmSync(inData('__cluster_metadata-0'), { recursive: true });
+    mkdirSync(inData('__cluster_metadata-0'));
+    writeFileSync(inData(`__cluster_metadata-0/${SEGMENT}`), bytes.subarray(0, skipBatch(skipBatch(0))));
   }
 
   const cases: [title: string, change: () => unknown, kept: string[]][] = [
@@ -133,7 +136,7 @@ describe('The deletion of a data directory', () => {
     // Without intact metadata, nothing shows that a stray is the broker's.
     ['damaged metadata', () => [makeStray('orders-0'), damageMetadata()], [`orders-0${STRAY}`]],
     ['empty metadata', () => [makeStray('orders-0'), write(`__cluster_metadata-0/${SEGMENT}`, '')], [`orders-0${STRAY}`]],
-    ['only the first batch of its metadata', () => [cutMetadata(), dropCheckpoint()], []],
+    ['metadata that ends before its registration', () => [cutMetadata(), dropCheckpoint()], []],
     [
       'no metadata',
       () => [makeStray('orders-0'), rmSync(inData('__cluster_metadata-0'), { recursive: true })],

@@ -36,6 +36,7 @@ describe("the registry of a client's file", () => {
     [{ file: { ...LOGIN, 'schema.registry.url': '8081' } }, 'http://localhost:8081 with a login'],
     [{ file: { ...CLOUD, 'basic.auth.credentials.source': 'url' } }, 'https://cloud without a login'],
     [{ file: { ...CLOUD, 'ssl.truststore.location': 'missing-ca-of-brokers' } }, 'https://cloud with a login'],
+    [{ file: { ...CLOUD, 'schema.registry.ssl.keystore.location': 'missing-key' } }, 'https://cloud with a login'],
     [{ file: LOGIN }, 'undefined without a login'],
     [{ file: CLOUD, flag: '' }, 'undefined without a login'],
   ] as const) {
