@@ -68,9 +68,9 @@ describe('The deletion of a data directory', () => {
 
   const dropCheckpoint = () => rmSync(inData('recovery-point-offset-checkpoint'));
 
-  function failLock(error: Error) {
+  function failLock(failure: Error) {
     mock.reset();
-    mock.method(NodeFiles.prototype, 'lock', () => Promise.reject(error));
+    mock.method(NodeFiles.prototype, 'lock', () => Promise.reject(failure));
   }
 
   function makeStray(name: string) {
