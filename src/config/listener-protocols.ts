@@ -4,6 +4,9 @@
  */
 import { splitCommaList } from './list.ts';
 
+/** The listener that Blumfeld adds for the requests of a cluster's nodes to each other. */
+export const INTER_NODE_LISTENER_NAME = 'NODES';
+
 /** Security protocols by listener name in upper case, in the order of `listeners`. */
 export function resolveListenerProtocols(
   properties: ReadonlyMap<string, string>,

@@ -200,6 +200,10 @@ describe('The level of a protection', () => {
     ...TWO,
     'listener.security.protocol.map': `A:${a},B:${b},CONTROLLER:${controller}`,
   });
+  const withNodes = (a: string, nodes: string) => ({
+    listeners: 'A://:1,NODES://:2',
+    'listener.security.protocol.map': `A:${a},NODES:${nodes}`,
+  });
   const AUTHORIZER = { 'authorizer.class.name': 'x' };
   const UNLIMITED = Number.MAX_SAFE_INTEGER;
 
@@ -210,6 +214,9 @@ describe('The level of a protection', () => {
     ['login', mapped('SASL_SSL', 'SASL_PLAINTEXT'), 2],
     ['tls', {}, 2, { hasAutoTls: true }],
     ['tls', mapped('SASL_SSL', 'SASL_PLAINTEXT'), 1],
+    ['tls', withNodes('SASL_SSL', 'SASL_PLAINTEXT'), 2],
+    ['login', withNodes('SSL', 'SASL_PLAINTEXT'), 0],
+    ['login', withNodes('SASL_SSL', 'PLAINTEXT'), 1],
     ['clientCertificates', { 'ssl.client.auth': 'required' }, 0],
     ['clientCertificates', { ...mapped('SSL', 'PLAINTEXT'), 'ssl.client.auth': ' Required', other: 'required' }, 1],
     ['clientCertificates', { 'ssl.client.auth': 'requested' }, 0, { hasAutoTls: true }],

@@ -10,12 +10,14 @@ import {
   isBrokerOnly,
 } from '../../broker/roles.ts';
 import type { Settings } from '../../broker/settings/settings.ts';
-import { parseSecurityProtocolMap } from '../../config/listener-protocols.ts';
+import {
+  INTER_NODE_LISTENER_NAME,
+  parseSecurityProtocolMap,
+} from '../../config/listener-protocols.ts';
 import {
   createNodePassword,
   generateLoginSettings,
   generateSuperUserSettings,
-  INTER_NODE_LISTENER_NAME,
 } from '../../security/auto/node-login-settings.ts';
 import {
   isWildcardHost,

@@ -3,13 +3,15 @@
  * with certificates of one CA. Nodes connect to each other through separate loopback listeners,
  * where they authenticate as a super user. Loaded only by secured clusters.
  */
-import { parseSecurityProtocolMap } from '../../config/listener-protocols.ts';
+import {
+  INTER_NODE_LISTENER_NAME,
+  parseSecurityProtocolMap,
+} from '../../config/listener-protocols.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import {
   createNodePassword,
   generateLoginSettings,
   generateSuperUserSettings,
-  INTER_NODE_LISTENER_NAME,
   NODE_USER,
 } from '../../security/auto/node-login-settings.ts';
 import { buildSecurityOverrides } from '../../security/auto/secured-settings.ts';

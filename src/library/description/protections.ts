@@ -6,6 +6,7 @@
 import { formatListWithConjunction } from '../../basics/shortened.ts';
 import { splitCommaList } from '../../config/list.ts';
 import {
+  INTER_NODE_LISTENER_NAME,
   isClientAuthSetting,
   isSaslProtocol,
   isTlsProtocol,
@@ -142,8 +143,10 @@ function measureListeners(
   const controllerNames = splitCommaList(
     (values.get('controller.listener.names') ?? 'CONTROLLER').toUpperCase(),
   );
+  // The listener that `--write-settings` adds for the nodes admits no client, and has no TLS.
   const results = [...resolveListenerProtocols(values)]
     .filter(([name]) => !controllerNames.includes(name))
+    .filter(([name, protocol]) => name !== INTER_NODE_LISTENER_NAME || !isSaslProtocol(protocol))
     .map(([, protocol]) => isProtected(protocol));
   if (!results.includes(true)) return 0;
   return results.includes(false) ? 1 : 2;

@@ -2,7 +2,6 @@
 import type { Random } from '../../world/random.ts';
 import { formatJaasConfig, LOGIN_MODULES, toJaasUserOptions } from '../login-modules.ts';
 
-export const INTER_NODE_LISTENER_NAME = 'NODES';
 export const NODE_USER = 'blumfeld-node';
 const PASSWORD_BYTES = 24;
 
