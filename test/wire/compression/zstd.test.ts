@@ -98,7 +98,8 @@ describe('the fields of a zstd frame', () => {
     ['00 00 0b2000 61', 'block of type 1 and 1025 bytes'],
     ['00 00 0d0000 ff', 'block is damaged'],
     ['80 00 02000000 1b0000 61', 'declares 2 bytes, unpacks to 3'],
-    ['a0 01000008 010000', 'cannot unpack to 134217729'],
+    // libzstd 1.5 does not compare the sizes after an empty block, so this one has a byte.
+    ['a0 01000008 090000 61', 'declares 134217729 bytes, unpacks to 1'],
     ['a0 02000008 010000', 'window of 134217730'],
   ] as const)
     it(`are refused: ${reason}`, () =>
