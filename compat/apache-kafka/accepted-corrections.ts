@@ -45,7 +45,7 @@ const SESSION_ENDING_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_ID,
 ]);
 
-const keepsUselessSession: AnswersDiffer = ({ body }, kafka, blumfeld) => {
+export const keepsUselessSession: AnswersDiffer = ({ body }, kafka, blumfeld) => {
   if (JSON.stringify({ ...(kafka as Struct), sessionId: 0 }) !== JSON.stringify(blumfeld)) return false;
 
   const topics = (body.topics ?? []) as readonly Struct[];

@@ -4,6 +4,7 @@ import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { MAGIC_POSITION } from '../../src/wire/record-batch.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
+import { keepsUselessSession } from './accepted-corrections.ts';
 import type { AcceptedDifference } from './accepted-difference.ts';
 import type { Plain } from './differential/plain.ts';
 import type { AnswersDiffer } from './differential/stream/conditions.ts';
@@ -43,9 +44,15 @@ const alikeWithout =
   (_request, kafka, blumfeld) =>
     JSON.stringify(kafka).replaceAll(pattern, '') === JSON.stringify(blumfeld).replaceAll(pattern, '');
 
-const withoutStableOffset = alikeWithout(/"lastStableOffset":"-?\d+"/g);
-const readsUncommitted: AnswersDiffer = (request, kafka, blumfeld) =>
-  request.body.isolationLevel !== 1 && withoutStableOffset(request, kafka, blumfeld);
+const withoutStableOffset = (answer: Plain): Plain =>
+  JSON.parse(JSON.stringify(answer, (name, value: unknown) => (name === 'lastStableOffset' ? undefined : value))) as Plain;
+
+/** The same response may also differ in its session. */
+const readsUncommitted: AnswersDiffer = (request, kafka, blumfeld) => {
+  const [theirs, own] = [kafka, blumfeld].map(withoutStableOffset) as [Plain, Plain];
+  const isAlike = JSON.stringify(theirs) === JSON.stringify(own) || keepsUselessSession(request, theirs, own);
+  return request.body.isolationLevel !== 1 && isAlike;
+};
 
 const OF_FIRST_SEQUENCE = new RegExp(
   `"errorCode":(?:${ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER}|${ErrorCode.UNKNOWN_PRODUCER_ID})\\b`,

@@ -18,6 +18,7 @@ const CLOCK = 'depends on the time of the request';
 const METADATA_LOG = 'two metadata logs differ in length and epoch';
 const SPEED = 'times and rates differ from run to run';
 const TORN_END = 'Blumfeld truncates invalid data at the end of the log';
+const LOST_END = 'Blumfeld continues after the synced offsets that a log has lost; Kafka gives them to new records';
 const SNAPSHOT_WITHOUT_END =
   'Blumfeld ignores a truncated snapshot if older ones and the log contain the same data; Kafka loads the remaining part, and fails';
 
@@ -454,6 +455,8 @@ export const ACCEPTED: readonly AcceptedDifference[] = [
     how: 'differs',
     reason: 'Blumfeld returns CORRUPT_MESSAGE for the batch; Kafka empties the segment and deletes all later ones',
   },
+  { what: 'damage', path: 'a record after a kill', how: 'differs', reason: LOST_END },
+  { what: 'damage', path: 'an emptied last segment after a kill', how: 'differs', reason: LOST_END },
   { what: 'damaged-snapshots', path: 'half the records', how: 'differs', reason: SNAPSHOT_WITHOUT_END },
   { what: 'damaged-snapshots', path: 'emptied', how: 'differs', reason: SNAPSHOT_WITHOUT_END },
   {

@@ -67,8 +67,9 @@ function casesOfReadme(): readonly Case[] {
     .trim()
     .split('\n')
     .flatMap((line) => {
-      const [, after, requests = '', answers = ''] = line.split('|').map((cell) => cell.trim());
+      const [, after, requests = '', answers = '', evidence = ''] = line.split('|').map((cell) => cell.trim());
       event = after || event;
+      if (jars !== undefined && evidence.startsWith('source: 4.4.1')) return [];
       return requests.split(', ').map((request) => ({ event, request, answers: answers.split(' → ') }));
     });
 }
