@@ -2,6 +2,7 @@
 import { deleteBrokerFiles } from '../../src/cli/background/broker-files.ts';
 import { readKnownTopics } from '../../src/cli/background/own-partitions.ts';
 import { parsePartitionDirectoryName } from '../../src/log/directories/partition-directory-name.ts';
+import { readPartitionMetadata } from '../../src/log/directories/partition-metadata.ts';
 import type { FakeFiles } from './fake-files.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { demand } from './violation.ts';
@@ -18,7 +19,12 @@ export async function checkDeletion(node: SimulatedNode, files: FakeFiles, momen
     // A stray whose topic the metadata does not know may be the user's, and does not hinder a start.
     const isUnknownStray = (name: string): boolean => {
       const folder = parsePartitionDirectoryName(name);
-      return folder?.state === 'stray' && knownTopics?.image.partition(folder.topic, folder.partition) === undefined;
+      if (folder?.state !== 'stray') return false;
+      if (knownTopics?.image.partition(folder.topic, folder.partition) === undefined) return true;
+
+      // A topic may have been created again, and the records of its former id deleted from the metadata log.
+      const topicId = readPartitionMetadata(files, `${path}/${name}`);
+      return topicId !== undefined && !knownTopics.nameByTopicId.has(topicId);
     };
     // A power cut may damage this file until the first start has synced it. It then looks like the user's.
     const isTornGitignore = (name: string): boolean => name === '.gitignore' && node.hasDiedInStart && node.mayHaveLostFiles;
