@@ -148,9 +148,28 @@ describe('an expression on the fields of a message', () => {
     expect(where('value.n == -12345678901234567891', { ...MESSAGE, value })).to.equal(false);
   });
 
+  for (const [number, neighbour] of [
+    ['9007199254740993', '9007199254740992'],
+    ['-0.30000000000000001', '-0.3'],
+    ['1.0000000000000001E+2', '100'],
+    ['1e-400', '0'],
+    ['-2.5E400', '-2.5E401'],
+  ])
+    it(`tells ${number} from ${neighbour} wherever JSON has it`, () => {
+      for (const member of [number, `\r\n\t ${number} `, `[${number}]`, `[7,${number}]`, `[7, ${number}, 7]`]) {
+        const message = { ...MESSAGE, value: `{"id":"4e812","a":0.30000000000000004,"b":":1.2.3.4.5.6.7.8.9","x":${member}}` };
+        expect(where(`value.x == ${number} && value.x != ${neighbour}`, message), member).to.equal(true);
+      }
+    });
+
   it('reads values with large texts, beside large integers', () => {
     const value = `{"id":9007199254740993,"file":"${'x'.repeat(20_000_000)}"}`;
     expect(where('value.id == 9007199254740993', { ...MESSAGE, value })).to.equal(true);
+  });
+
+  it('reads values with a large text of digits', () => {
+    const value = `{"id":7,"file":"data:${'1'.repeat(20_000_000)}"}`;
+    expect(where('value.id == 7', { ...MESSAGE, value })).to.equal(true);
   });
 
   it('follows a path through arrays within arrays, however deep', () => {

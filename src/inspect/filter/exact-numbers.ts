@@ -24,13 +24,17 @@ export type ExactNumber = number | LongNumber;
 const NUMBER_PATTERN = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 /** A double keeps each number that has at most 15 digits, and a short exponent. */
 const LONG_NUMBER_PATTERN = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
+/** Such a number with the punctuation before it, without which many ids in hex would match. */
+const LONG_JSON_NUMBER_PATTERN = /[[:,]\s*-?\d(?:[\d.]{15}|[\d.]*[eE][+-]?\d{3})[\d.eE+-]*/g;
 
 export const isExactNumber = (value: unknown): value is ExactNumber =>
   typeof value === 'number' || value instanceof LongNumber;
 
+const isPrintedDouble = (text: string): boolean => String(Number(text)) === text;
+
 export function parseExactNumber(text: string): ExactNumber {
   const number = Number(text);
-  if (!LONG_NUMBER_PATTERN.test(text)) return number;
+  if (!LONG_NUMBER_PATTERN.test(text) || isPrintedDouble(text)) return number;
 
   const longNumber = new LongNumber(text);
   const keepsDigits = Number.isFinite(number) && compareExactNumbers(number, longNumber) === 0;
@@ -50,8 +54,11 @@ export const compareExactNumbers = (left: ExactNumber, right: ExactNumber): numb
     ? left - right
     : compareNumbers(new JsonNumber(String(left)), new JsonNumber(String(right)));
 
+/** Keeps the digits of members and items. */
 export function parseJsonWithExactNumbers(text: string): unknown {
-  if (!LONG_NUMBER_PATTERN.test(text)) return JSON.parse(text);
+  // A reviver makes `JSON.parse` several times slower.
+  const longNumbers = text.match(LONG_JSON_NUMBER_PATTERN) ?? [];
+  if (longNumbers.every((match) => isPrintedDouble(match.slice(1).trim()))) return JSON.parse(text);
 
   return JSON.parse(text, (_name, value: unknown, context?: { readonly source?: string }) =>
     typeof value === 'number' ? parseExactNumber(context?.source ?? String(value)) : value,
