@@ -1,5 +1,5 @@
 /** Runs the command in a separate process, and checks its output and exit code. */
-import { existsSync, realpathSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -81,7 +81,7 @@ describe('blumfeld start', () => {
     const { code, stderr } = await second.ended;
     expect(code).to.equal(1);
     expect(stderr).to.equal(
-      `blumfeld: Port ${port} (listener PLAINTEXT) is in use by another process, the Blumfeld broker of ${process.cwd()}; take free ports with --port 0, or stop it: blumfeld stop --data-dir ${realpathSync(join(folder, 'one'))}\n`,
+      `blumfeld: Port ${port} (listener PLAINTEXT) is in use by another process, the Blumfeld broker of ${process.cwd()}; take free ports with --port 0, or stop it: blumfeld stop --data-dir ${join(folder, 'one')}\n`,
     );
     expect(existsSync(join(folder, 'two'))).to.equal(false);
     first.process.kill('SIGTERM');
