@@ -23,10 +23,11 @@ export interface Part {
 const compiledPathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const ENTRY_POINTS = { command: compiledPathOf('../src/cli/main.js'), library: compiledPathOf('published.js') };
 const START_MODULE = compiledPathOf('../src/cli/start/start.js');
-/** What the client commands and `--version` load. They need no broker. */
+/** What the client commands and `--version` load, also to find the broker of their folder. They need none of its code. */
 const BROKERLESS_MODULES = [
   ENTRY_POINTS.command,
   compiledPathOf('../src/cli/client.js'),
+  compiledPathOf('../src/cli/project/folder-broker.js'),
   compiledPathOf('../src/library/version.js'),
 ];
 
@@ -38,6 +39,14 @@ const BEGIN =
   '(typeof module==="object"&&module!==globalThis.module?run=>{module.exports=run}:run=>run)((function(exports,require,module,__filename,__dirname){';
 const END = '}))';
 
+/**
+ * esbuild numbers a variable that hides another one: `e2`, `e3`. If the minifier had used up these names, each such variable
+ * would be longer, and the part `start` by a twentieth.
+ */
+const NUMBERED_NAMES = 'abcdefghijklmnopqrstuvwxyz'
+  .split('')
+  .flatMap((letter) => [2, 3, 4, 5, 6, 7, 8, 9].map((digit) => `${letter}${digit}`));
+
 /** `origin` is the text that `blumfeld --version` adds. */
 export async function generateParts(origin: string, hasSourceMaps = false): Promise<Part[]> {
   const bundle = await rolldown({
@@ -46,6 +55,8 @@ export async function generateParts(origin: string, hasSourceMaps = false): Prom
     // Optional accelerators of ws, which works without them.
     external: ['bufferutil', 'utf-8-validate'],
     preserveEntrySignatures: 'allow-extension',
+    // A constant in another part would cost an export, and a call at each use.
+    optimization: { inlineConst: { mode: 'all' } },
     transform: { target: NODE_TARGET, define: { buildOrigin: JSON.stringify(origin) } },
     plugins: [OWN_REQUIRE, splitCodecs(), deferredApis()],
     checks: { ineffectiveDynamicImport: false, pluginTimings: false },
@@ -65,7 +76,7 @@ export async function generateParts(origin: string, hasSourceMaps = false): Prom
     esModule: false,
     codeSplitting: { groups: groupStartupModules() },
     // V8 keeps the text of a part in memory. Functions and classes keep their names, for stack traces.
-    minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: true } },
+    minify: { compress: false, mangle: { keepNames: true, reserved: NUMBERED_NAMES }, codegen: { removeWhitespace: true } },
     comments: { legal: true, annotation: false, jsdoc: false },
     sourcemap: hasSourceMaps && 'hidden',
   });

@@ -29,6 +29,17 @@ function loadBundledBroker(): typeof BrokerClass {
   return (requirePart('./library.cjs') as { readonly Broker: typeof BrokerClass }).Broker;
 }
 
+/** The error output ends with the names of the parts that the command has loaded. */
+function runWithParts(args: readonly string[], options = {}) {
+  const program = `
+    process.argv = ['node', 'blumfeld', ...${JSON.stringify(args)}];
+    import(url.pathToFileURL(${JSON.stringify(resolve('build/packaging/launcher.js'))})).then(({ runCompiled }) => {
+      const parts = runCompiled(${JSON.stringify(resolve(PARTS))}, require);
+      process.on('exit', () => fs.writeSync(2, parts.map(({ filename }) => path.basename(filename)).join(' ')));
+    });`;
+  return spawnSync(process.execPath, ['--eval', program], { ...options, encoding: 'utf8' });
+}
+
 describe('the parts of the package', function () {
   this.timeout(60_000);
 
@@ -123,17 +134,28 @@ describe('the parts of the package', function () {
     ['kafka-topics', '--help'],
   ]) {
     it(`leave the broker out of \`blumfeld ${args.join(' ')}\``, () => {
-      const program = `
-        process.argv = ['node', 'blumfeld', ...${JSON.stringify(args)}];
-        import(url.pathToFileURL('build/packaging/launcher.js')).then(({ runCompiled }) => {
-          const parts = runCompiled(path.resolve('${PARTS}'), require);
-          process.on('exit', () => fs.writeSync(2, parts.map(({ filename }) => path.basename(filename)).join(' ')));
-        });`;
-
-      const loadedFiles = spawnSync(process.execPath, ['--eval', program], { encoding: 'utf8' }).stderr.split(/\s/);
-      expect(loadedFiles).to.include('command.cjs').and.not.include(findPart('start'));
+      expect(runWithParts(args).stderr.split(/\s/)).to.include('command.cjs').and.not.include(findPart('start'));
     });
   }
+
+  it('leave the broker out of a command that finds its cluster by the folder, or by a variable', async () => {
+    const cwd = mkdtempSync(join(tmpdir(), 'blumfeld-parts-'));
+    const broker = runCommand(['start', '--port', '0', '--topic', 'orders'], {}, cwd);
+    try {
+      for (const servers of [undefined, `localhost:${await broker.port()}`]) {
+        const { stdout, stderr } = runWithParts(['topic', 'list'], {
+          cwd,
+          env: { ...process.env, KAFKA_BOOTSTRAP_SERVERS: servers },
+        });
+        expect(stdout, stderr).to.include('orders');
+        expect(stderr.split(/\s/)).to.include('command.cjs').and.not.include(findPart('start'));
+      }
+    } finally {
+      broker.process.kill('SIGTERM');
+      await broker.ended;
+      rmSync(cwd, { recursive: true });
+    }
+  });
 
   it('load the state, topic, routes and formats of the schema registry only when a client uses it', async () => {
     const Broker = loadBundledBroker();

@@ -67,7 +67,7 @@ import {
   createNewDirectoryCheck,
   findDataDirOptionName,
 } from '../broker/storage/foreign-entries.ts';
-import { resolveDirectoryPaths } from '../broker/storage/data-directories.ts';
+import { resolveDirectoryPaths } from '../broker/storage/directory-paths.ts';
 
 async function loadProcessMetricsCollector(): Promise<ProcessMetricsCollector> {
   const { NodeProcessMetricsCollector } = await import('../world/node/node-vitals.ts');

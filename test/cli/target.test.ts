@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { mock } from 'node:test';
 import { expect } from 'chai';
-import { computeOptionChecksum } from '../../src/cli/background/option-summary.ts';
+import { computeOptionChecksum } from '../../src/cli/background/option-checksum.ts';
 import { describeVariablesInUse, findTarget, readCopySource, type TargetRequest } from '../../src/cli/client/target.ts';
 import { describeCurrentProcess } from '../../src/world/node/node-claimant.ts';
 import { NodeFiles } from '../../src/world/node/node-files.ts';

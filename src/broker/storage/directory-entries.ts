@@ -2,7 +2,6 @@
  * Separates the files and folders that a broker or a cluster has created in a directory from those
  * that the user has put there.
  */
-import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import {
   CLEANER_CHECKPOINT_FILE,
   HIGH_WATERMARK_FILE,
@@ -11,9 +10,9 @@ import {
 } from '../../log/directories/checkpoints.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/directories/clean-shutdown.ts';
 import { GITIGNORE_FILE, GITIGNORE_TEXT } from '../../log/directories/ignored-directory.ts';
-import { LOCK_FILE } from '../../log/directories/log-directory.ts';
+import { LOCK_FILE } from '../../log/directories/directory-lock.ts';
 import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
-import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
+import { LEGACY_BOOTSTRAP_FILE, METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import {
   hasLogFiles,
   parsePartitionDirectoryName,

@@ -4,12 +4,11 @@
  */
 import {
   BOOTSTRAP_SNAPSHOT_ID,
-  LEGACY_BOOTSTRAP_FILE,
   PROVISIONAL_MARKER_FILE,
 } from '../../host/metadata/metadata-bootstrap.ts';
 import { formatSnapshotName, writeSnapshot } from '../../host/metadata/metadata-snapshot.ts';
 import type { ConfiguredVoter } from '../../host/quorum/quorum-service.ts';
-import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
+import { LEGACY_BOOTSTRAP_FILE, METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { World } from '../../world/world.ts';
 

@@ -1,5 +1,6 @@
 /** Recognizes a data directory that was removed while its broker ran, as by `rm -rf data`. */
-import { LOCK_FILE, type LogDirectory } from '../../log/directories/log-directory.ts';
+import { LOCK_FILE } from '../../log/directories/directory-lock.ts';
+import type { LogDirectory } from '../../log/directories/log-directory.ts';
 import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
 import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';

@@ -8,7 +8,7 @@ import {
 import { PLACEHOLDER_FILES } from '../../broker/storage/foreign-entries.ts';
 import { classifyPartitionFile } from '../../broker/storage/partition-files.ts';
 import { GITIGNORE_FILE } from '../../log/directories/ignored-directory.ts';
-import { LOCK_FILE } from '../../log/directories/log-directory.ts';
+import { LOCK_FILE } from '../../log/directories/directory-lock.ts';
 import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import {

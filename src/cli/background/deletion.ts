@@ -9,7 +9,7 @@ import {
   isBrokerFileName,
 } from '../../broker/storage/directory-entries.ts';
 import { GITIGNORE_FILE } from '../../log/directories/ignored-directory.ts';
-import { LOCK_FILE } from '../../log/directories/log-directory.ts';
+import { LOCK_FILE } from '../../log/directories/directory-lock.ts';
 import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
 import { parsePartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
 import { StorageFailure } from '../../world/files.ts';

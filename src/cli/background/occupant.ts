@@ -11,7 +11,7 @@ import {
   LAUNCH_LOCK_FILE,
   NODE_FOLDER_PATTERN,
 } from '../../broker/storage/directory-entries.ts';
-import { LOCK_FILE } from '../../log/directories/log-directory.ts';
+import { LOCK_FILE } from '../../log/directories/directory-lock.ts';
 import { StorageFailure } from '../../world/files.ts';
 import { isProcessRunning } from '../../world/node/node-claimant.ts';
 import { NodeClock } from '../../world/node/node-clock.ts';

@@ -4,6 +4,7 @@
  */
 import { basename } from 'node:path';
 import { isKnownSetting, withoutListenerPrefix } from '../../broker/settings/settings.ts';
+import { DEFAULT_PORT } from '../../config/default-port.ts';
 import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
 import { resolveWorstCase } from '../../library/description/broker-sources.ts';
@@ -15,7 +16,7 @@ import {
   type OptionName,
 } from '../../library/description/description.ts';
 import type { DescribedSources } from '../../library/options.ts';
-import { crc32c } from '../../wire/crc32c.ts';
+import { computeOptionChecksum } from './option-checksum.ts';
 
 export interface OptionSummary {
   /**
@@ -31,7 +32,6 @@ export interface OptionSummary {
   readonly givenLabels?: readonly string[];
 }
 
-export const DEFAULT_PORT = 9092;
 const DEFAULT_RELEASE = 'kafka:4.4';
 
 /**
@@ -56,13 +56,6 @@ function hasEffect(name: string): boolean {
     ? isKnownSetting(name) || OTHER_SETTING_PATTERN.test(name)
     : definition.effectIndex !== undefined;
 }
-
-/**
- * Only a 32-bit checksum is stored of a value that may be secret. It shows a change, but is too short
- * to contain a password.
- */
-export const computeOptionChecksum = (value: unknown): number =>
-  crc32c(Buffer.from(JSON.stringify(value)));
 
 export function getLabel(option: OptionName, value: unknown): string {
   const { flag, variable = option, nameOf } = getDeclaration(option);

@@ -10,12 +10,12 @@ import { NodeFiles } from '../../world/node/node-files.ts';
 import type { ParsedArguments } from '../framework/arguments.ts';
 import { valueFlag } from '../framework/flags.ts';
 import { findProjectFileUnless, PROJECT_FLAGS } from '../project/location.ts';
+import { DEFAULT_PORT } from '../../config/default-port.ts';
 import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
 import { listDataDirs, withoutDirectorySettings } from '../../library/description/data-dirs.ts';
 import { formatLocalCommand } from './local-command.ts';
 import { listBrokersOfProject } from './noted-brokers.ts';
 import { findFirstOccupant, isLaunching } from './occupant.ts';
-import { DEFAULT_PORT } from './option-summary.ts';
 import { findPortOwner } from './port-owner.ts';
 
 export const DEFAULT_DATA_DIRS = ['data', 'cluster'];

@@ -4,6 +4,7 @@
  * fail later with an obscure error. Ignores unknown configs, as Java clients do.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
+import { DEFAULT_PORT } from '../../config/default-port.ts';
 import { waitForMetadataPropagation } from '../../admin/change-propagation.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
@@ -44,7 +45,6 @@ export const CONNECTION_FLAGS = {
 };
 
 export const DEFAULT_SERVERS = 'localhost:9092';
-const DEFAULT_PORT = 9092;
 const DEFAULT_TIMEOUT_MS = 30_000;
 const CONNECT_TIMEOUT_MS = 10_000;
 

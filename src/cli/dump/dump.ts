@@ -31,7 +31,7 @@ import {
   LOG_START_FILE,
   RECOVERY_POINT_FILE,
 } from '../../log/directories/checkpoints.ts';
-import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
+import { LEGACY_BOOTSTRAP_FILE } from '../../log/directories/metadata-topic.ts';
 import { getOwnValue } from '../../basics/own-value.ts';
 
 /**

@@ -2,7 +2,7 @@
 import { isObject } from '../../basics/json-text.ts';
 import { tryOrUndefined } from '../../basics/thrown.ts';
 import { getPasswordVariable } from '../../library/description/users.ts';
-import { computeOptionChecksum } from '../background/option-summary.ts';
+import { computeOptionChecksum } from '../background/option-checksum.ts';
 import type { ReadyState } from '../background/state-file.ts';
 import { readProjectFile } from './data-dirs.ts';
 

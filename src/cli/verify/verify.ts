@@ -13,8 +13,7 @@ import { type Finding, VerifyFindings } from './findings.ts';
 import { booleanFlag } from '../framework/flags.ts';
 import { defineCommand, describeErrorAsMessageOnly } from '../framework/command.ts';
 import { verifyDirectory } from './directory.ts';
-import { isDirectoryLocked } from '../../log/directories/directory-lock.ts';
-import { LOCK_FILE } from '../../log/directories/log-directory.ts';
+import { isDirectoryLocked, LOCK_FILE } from '../../log/directories/directory-lock.ts';
 import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
 import { warn } from '../framework/warn.ts';
 

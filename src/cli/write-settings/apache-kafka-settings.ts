@@ -3,6 +3,7 @@
  * controller and its own partitions over the network, so it needs listeners and rights for that.
  */
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
+import { DEFAULT_PORT } from '../../config/default-port.ts';
 import {
   getControllerAddresses,
   hasMultipleControllers,
@@ -29,7 +30,6 @@ import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
 import type { Random } from '../../world/random.ts';
 
 const PROTOCOL_MAP_SETTING = 'listener.security.protocol.map';
-const DEFAULT_PORT = 9092;
 /** The host of the added listeners, so that the migration opens no port to other machines. */
 const LOCAL_HOST = 'localhost';
 

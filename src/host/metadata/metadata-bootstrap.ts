@@ -3,7 +3,7 @@
  * directory's bootstrap checkpoint, or else from the initial feature levels.
  */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
-import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
+import { LEGACY_BOOTSTRAP_FILE, METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import { INITIAL_FEATURES } from '../../machine/metadata/features.ts';
 import { ELR_VERSION_FEATURE } from '../../machine/metadata/record-versions.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -12,9 +12,6 @@ import type { Files } from '../../world/files.ts';
 import { decodeMetadataBatch } from './metadata-batch.ts';
 import { formatSnapshotName, readSnapshot, listSnapshots } from './metadata-snapshot.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
-
-/** kafka-storage before 4.4 writes the bootstrap records to this file. */
-export const LEGACY_BOOTSTRAP_FILE = 'bootstrap.checkpoint';
 
 export const BOOTSTRAP_SNAPSHOT_ID = { endOffset: 0, epoch: 0 };
 

@@ -4,8 +4,7 @@
  */
 import { readQuorumState } from '../../host/quorum/quorum-state.ts';
 import { FAULT_COUNTERS_FOLDER } from '../../lab/faults/shared-count.ts';
-import { isDirectoryLocked } from '../../log/directories/directory-lock.ts';
-import { LOCK_FILE } from '../../log/directories/log-directory.ts';
+import { isDirectoryLocked, LOCK_FILE } from '../../log/directories/directory-lock.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/directories/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import { LOG_SUFFIX, parseOffsetFromFileName } from '../../log/segments/segment-names.ts';

@@ -1,6 +1,6 @@
 /** Finds the data directories in settings that are not validated yet. */
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
-import { resolveDirectoryPaths } from '../../broker/storage/data-directories.ts';
+import { resolveDirectoryPaths } from '../../broker/storage/directory-paths.ts';
 import { DIRECTORY_SETTINGS } from '../../config/directory-settings.ts';
 
 /** A project's data lies where its file says, or the other commands would not find its broker. */

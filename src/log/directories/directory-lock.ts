@@ -1,6 +1,8 @@
 /** The lock file, with which a process shows that it uses a directory. */
 import type { Files } from '../../world/files.ts';
-import { LOCK_FILE } from './log-directory.ts';
+
+/** Locked while a broker uses the directory, as in Apache Kafka. */
+export const LOCK_FILE = '.lock';
 
 /**
  * Whether the lock of the directory is held. The test takes a free lock for a moment, but creates

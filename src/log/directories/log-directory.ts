@@ -34,6 +34,7 @@ import {
 import type { LogTruncation } from '../log-contract.ts';
 import type { Log } from '../log.ts';
 import { type MetaProperties, ensureMetaProperties } from './meta-properties.ts';
+import { LOCK_FILE } from './directory-lock.ts';
 import { METADATA_DIRECTORY, METADATA_TOPIC_ID } from './metadata-topic.ts';
 import { LazyPartitionFolders } from './lazy-partition-folders.ts';
 import {
@@ -49,8 +50,6 @@ import {
 } from './partition-loading.ts';
 import { TailCacheMemory } from '../reading/tail-cache.ts';
 
-/** Locked while a broker uses the directory, as in Apache Kafka. */
-export const LOCK_FILE = '.lock';
 const MAX_CONCURRENT_CLOSES = 8;
 
 export class LogDirectory {

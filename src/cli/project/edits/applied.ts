@@ -8,7 +8,7 @@ import { getErrorMessage, tryOrUndefined } from '../../../basics/thrown.ts';
 import { APPLIED_FILE } from '../../../broker/storage/directory-entries.ts';
 import { SettingsError } from '../../../config/settings-error.ts';
 import { NodeFiles } from '../../../world/node/node-files.ts';
-import { computeOptionChecksum } from '../../background/option-summary.ts';
+import { computeOptionChecksum } from '../../background/option-checksum.ts';
 import { warn } from '../../framework/warn.ts';
 import { exists } from '../location.ts';
 import type { Declared } from './declared.ts';

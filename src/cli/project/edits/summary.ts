@@ -5,11 +5,8 @@ import { tryOrUndefined } from '../../../basics/thrown.ts';
 import { isProfilePath } from '../../../library/like-option.ts';
 import type { DescribedSources } from '../../../library/options.ts';
 import { NodeFiles } from '../../../world/node/node-files.ts';
-import {
-  computeOptionChecksum,
-  getLabel,
-  type OptionSummary,
-} from '../../background/option-summary.ts';
+import { computeOptionChecksum } from '../../background/option-checksum.ts';
+import { getLabel, type OptionSummary } from '../../background/option-summary.ts';
 
 /** The running process takes care of these itself. */
 const EDITED_OPTIONS: readonly string[] = ['topics', 'schemas', 'clusterId'];
