@@ -186,7 +186,7 @@ async function withLaunchLock(
     createIgnoredDirectory(files, dataDir);
     unlock = await files.lock(lockPath);
   } catch (error) {
-    // Another `--detach` has just removed the lock file. The caller tries again.
+    // Another `--detach` has just removed the directory. The caller tries again.
     const isRace = error instanceof StorageFailure && error.code === 'ENOENT' && !isNew;
     if (isRace && files.stat(lockPath) === undefined) return undefined;
     throw new Error(

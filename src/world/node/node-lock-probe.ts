@@ -52,7 +52,9 @@ export async function probeLockFile(path: string): Promise<LockProbe> {
     if (code === 'ENOENT' || code === 'ENOTDIR') return { isHeld: false };
     if (code === 'EBUSY') return { isHeld: true };
     if (code !== 'EAGAIN') throw createStorageFailure('open', path, error);
-    return { isHeld: true, claim: parseLockClaim(fs.readFileSync(path, 'latin1')) };
+    // An owner that stops may have removed the file meanwhile.
+    const text = tryOrUndefined(() => fs.readFileSync(path, 'latin1'));
+    return { isHeld: true, claim: parseLockClaim(text ?? '') };
   }
 
   let claim: LockProbe['claim'];

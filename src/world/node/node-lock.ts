@@ -281,6 +281,12 @@ export async function tryLockFile(
 
     if (release !== undefined) {
       cleanupSteps.push(release);
+      // An owner removes the file before it unlocks it. A lock on that file would exclude nobody.
+      if (isRemoved(path, descriptor)) {
+        unlock();
+        return await tryLockFile(path, lockFunctions);
+      }
+
       const claimant = {
         ...lockFunctions.describeCurrentProcess(),
         hasSystemLock: systemLock === 'acquired',
@@ -374,6 +380,12 @@ export async function probeOwner(path: string, maxPolls: number): Promise<boolea
   return false;
 }
 
+/** The inodes are compared, too, because some file systems count no links. */
+function isRemoved(path: string, descriptor: number): boolean {
+  const { nlink, ino } = fs.fstatSync(descriptor);
+  return nlink === 0 && readInode(path) !== ino;
+}
+
 /** Creates an empty file. Returns false if the file exists. */
 function createIfAbsent(path: string): boolean {
   try {
@@ -405,7 +417,9 @@ function openLocked(
   path: string,
 ): { readonly descriptor: number; readonly systemLock: SystemLockState } | undefined {
   const flags = LOCKING_FLAGS[process.platform];
-  const open = (extraFlags: number): number => fs.openSync(path, fs.constants.O_RDWR | extraFlags);
+  // An owner that stops may remove the file at any moment, also after `createIfAbsent` has seen it.
+  const open = (extraFlags: number): number =>
+    fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT | extraFlags, 0o644);
   if (flags === undefined) {
     const descriptor = open(0);
     return { descriptor, systemLock: lockOpenFile(descriptor) };

@@ -9,6 +9,7 @@ import { formatLockClaim, parseLockClaim } from '../../../src/world/lock-claim.t
 import { NodeFiles } from '../../../src/world/node/node-files.ts';
 import { DEFAULT_LOCK_FUNCTIONS, tryLockFile, type LockFunctions } from '../../../src/world/node/node-lock.ts';
 import { describeCurrentProcess } from '../../../src/world/node/node-claimant.ts';
+import { lockOpenFile } from '../../../src/world/node/node-system-calls.ts';
 import { needs, needsLinux } from '../../support/skips.ts';
 import { urlOfModule } from '../../support/locations.ts';
 
@@ -174,6 +175,43 @@ describe('The lock of a data directory', () => {
     rmSync(path);
     for (let i = 0; i < 20; i++)
       expect(await lock(DEFAULT_LOCK_FUNCTIONS, join(directory, `${i}.lock`)), `lock ${i}`).not.to.equal(undefined);
+  });
+
+  describe('whose owner removes the file as it stops', () => {
+    /** `open` is the first attempt of the successor, during which it stops the owner. */
+    async function expectOneSuccessor(open: (stopOwner: () => void) => ReturnType<LockFunctions['open']>): Promise<void> {
+      expect(await lock()).not.to.equal(undefined);
+      let hasStopped = false;
+      const stopOwner = (): void => {
+        new NodeFiles().remove(path);
+        free();
+        hasStopped = true;
+      };
+
+      const successor = {
+        ...DEFAULT_LOCK_FUNCTIONS,
+        open: () => (hasStopped ? DEFAULT_LOCK_FUNCTIONS.open(path) : open(stopOwner)),
+      };
+      expect(await lock(successor), 'the successor').not.to.equal(undefined);
+      expect(hasStopped).to.equal(true);
+      expect(await lock(), 'a third broker').to.equal(undefined);
+    }
+
+    it('goes to a successor that has seen the file, but not yet opened it', async () => {
+      await expectOneSuccessor((stopOwner) => {
+        stopOwner();
+        return DEFAULT_LOCK_FUNCTIONS.open(path);
+      });
+    });
+
+    it('goes only to a successor that has opened the file, but not yet locked it', async function () {
+      needsLinux(this, 'other systems open and lock a file in one step');
+      await expectOneSuccessor((stopOwner) => {
+        const descriptor = openSync(path, 'r+');
+        stopOwner();
+        return { descriptor, systemLock: lockOpenFile(descriptor) };
+      });
+    });
   });
 
   describe('between machines', () => {
